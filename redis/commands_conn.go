@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
@@ -183,9 +184,19 @@ func setClientInfo(c *conn, r *request) {
 	replyOKUnless(&r.Reply, refusal)
 }
 
+// bufferFields are the sizes of Redis's buffers, which have no counterpart here. valkey-py and redis-py fail if one is missing.
+const bufferFields = "qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0"
+
 func clientInfo(c *conn, r *request) {
-	r.Reply.Verbatim(fmt.Sprintf("id=%d addr=%s name=%s db=%d resp=%d lib-name=%s\n", c.id, c.socket.RemoteAddr(), c.client.name,
-		c.client.database, c.client.resp, c.client.library))
+	patterns := 0
+	for channel := range c.client.channels {
+		if channel.IsPattern {
+			patterns++
+		}
+	}
+	r.Reply.Verbatim(fmt.Sprintf("id=%d addr=%s fd=-1 age=%d idle=0 sub=%d psub=%d ssub=0 multi=-1 %s redir=-1 name=%s db=%d resp=%d lib-name=%s\n",
+		c.id, c.socket.RemoteAddr(), time.Since(c.openedAt)/time.Second, len(c.client.channels)-patterns, patterns, bufferFields,
+		c.client.name, c.client.database, c.client.resp, c.client.library))
 }
 
 // settings returns the CONFIG GET values that clients and monitoring tools ask for.

@@ -1,8 +1,12 @@
 package redis
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
 )
 
 // TestDifferential covers connections to a server without passwords.
@@ -50,5 +54,17 @@ HELLO 2 SETNAME n` + longest + ` → ERR Client names cannot be longer than the 
 `)
 	if got, want := c.do("CLIENT", "INFO"), " name="+longest+" db=0 resp=2 lib-name=go-redis(,go1.26)\n"; !strings.HasSuffix(got, want) {
 		t.Errorf("CLIENT INFO: got %q, want it to end in %q", got, want)
+	}
+}
+
+func TestClientInfoHasTheNumbersOfRedis(t *testing.T) {
+	got := " " + dial(t, serveTest(t, Config{})).do("CLIENT", "INFO")
+	want := " " + dial(t, servers.StartRedis(t).Addr).do("CLIENT", "INFO")
+	afterRedis72 := []string{"watch", "io-thread", "tot-net-in", "tot-net-out", "tot-cmds"}
+	for _, field := range regexp.MustCompile(`([a-z-]+)=-?\d+\s`).FindAllStringSubmatch(want, -1) {
+		isNumber := regexp.MustCompile(" " + field[1] + `=-?\d+ `).MatchString(got)
+		if !isNumber && !slices.Contains(afterRedis72, field[1]) {
+			t.Errorf("%q lacks the number %s", got, field[1])
+		}
 	}
 }

@@ -268,6 +268,8 @@ func TestImportedSessionCountsFromItsImport(t *testing.T) {
 	redis := dial(t, addr)
 	redis.transcript("SET sess:aged1 v → OK")
 	importAll(Rules{})
+	importAll(Rules{})
+	dial(t, serveTest(t, Config{Store: store, Rules: testRules(t)})).transcript("EXISTS sess:aged1 → 1") // The import has not known the rule.
 	redis.transcript("SET sess:aged2 v → OK\nSET sess:uaged {\"u\":\"ann\"} → OK")
 	importAll(testRules(t))
 	if changed := importAll(testRules(t)); changed != 0 {

@@ -43,6 +43,17 @@ const messages = {
     boot: "1", node: names[0], cluster: "c", address: "127.0.0.1:7946", version: "v1", split: "available", backups: 1, ready: false, reason: `waiting for ${names[2]}`,
     warnings: [`${names[2]} is missing`], missing: [{ name: names[2], address: "127.0.0.1:27946" }], slots: { total: slots.length, home: slots.length },
     members: names.map((name) => ({ name, zone: long("rack"), address: `${long("pod")}.example.org:7946`, primary: 32, backup: 32, connected: true })),
+    redis_rules: {
+      other_keys: 40,
+      libraries: [
+        { name: "express", matched: true, sessions: 1200, with_user: 700, rules: ["lifetime:12h", "merge:cart"] },
+        { name: "rails=<b>shop</b>", matched: false, sessions: 0, with_user: 0 },
+      ],
+      proxies: [
+        { name: long("web"), host: "10.0.1.1", app: "W".repeat(64), version: "v1", rules: "W".repeat(400), from_cluster: true },
+        { host: "10.0.1.2", app: "<b>shop</b>", differs: true },
+      ],
+    },
     network_problems: [], held: { sessions: 1, bytes: 1 }, progress: { left: 0, restoring: 0, moving: 0, waiting: `for ${names[2]}` },
   },
   top: { sessions: ["W".repeat(64), "\u202eshop\u001b[31m"].map((app) => ({ session: "tagtag.0…", app, slot: 1, rate: 1 })) },
@@ -155,6 +166,13 @@ test("a logout that fails, or may have missed sessions, says so", async () => {
     await page.locator("#confirm-yes").click();
     await page.locator(`#logout-note .${className}`).getByText(want).waitFor();
   }
+});
+
+test("only a library that has matched is called protected, and a proxy with other rules is marked", async () => {
+  const cells = (table, row) => page.locator(`#${table} tbody tr`).nth(row).locator("th, td").allTextContents();
+  assert.deepEqual(await cells("libraries", 0), ["express", "protected", "1,200", "700", "lifetime:12h, merge:cart"]);
+  assert.deepEqual(await cells("libraries", 1), ["rails=<b>shop</b>", "no session among 40 new keys", "0", "0", "–"]);
+  assert.deepEqual(await cells("proxies", 1), ["–", "10.0.1.2", "<b>shop</b>", "–", "its own settings; they differ", "not reported"]);
 });
 
 const send = (changes) => stream.write(`event: cluster\ndata: ${JSON.stringify({ ...cluster, ...changes })}\n\n`);

@@ -5,6 +5,7 @@ import { showCluster, showOutdated } from "./cluster.js";
 import { eventText } from "./events.js";
 import { startLookup } from "./lookup.js";
 import { drawRing } from "./ring.js";
+import { showRules } from "./rules.js";
 
 const charts = new Charts();
 const eventsMax = 200;
@@ -19,6 +20,7 @@ function pill(id, className, text) {
 }
 
 function showStatus(s) {
+  showRules(s.redis_rules);
   if (boot && s.boot !== boot) reset();
   boot = s.boot;
   setText("node", s.node);

@@ -52,6 +52,8 @@ EXAMPLES
 				return exit.Usagef("name one Redis server, such as redis://10.0.0.9:6379")
 			case len(args) == 1 && source.URL != "" && source.URL != args[0]:
 				return exit.Usagef("the argument names another server than -from or SESSNODE_FROM: choose one")
+			case source.Rules.FromCluster():
+				return exit.Usagef("-redis-rules cluster needs nodes, and this command asks only Redis: give it the rules themselves")
 			case options.KeysMax < 1 || options.KeysPerSecond < 1:
 				return exit.Usagef("-keys and -rate must be above zero")
 			case len(args) == 1:

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/serve"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/sidecar"
 	"github.com/sessnode/sessnode/internal/text/redact"
 )
 
@@ -47,6 +49,8 @@ func configCheckCommand(std *display.Streams) *ffcli.Command {
 		LongHelp: `The command reads only FILE. It does not check that addresses are free, or that keys and directories exist. It exits
 with 0 if the file is valid, otherwise with 3.
 
+FILE is checked as a proxy's if it has more settings that only a proxy takes, such as node, than ones that only a node takes.
+
 FILE need not name a key if there is one in ` + secret.KeyVariable + ` or in systemd's credentials, or if the file cluster.key is
 beside it, which the packaged service passes to the node. Otherwise the environment is ignored.
 
@@ -65,19 +69,26 @@ EXAMPLE
 // configReport is what `sessnode config check -json` prints.
 type configReport struct {
 	File     string             `json:"file"`
-	Mistakes []settings.Mistake `json:"mistakes"` // by line; never nil
+	Mistakes []settings.Mistake `json:"mistakes"`        // by line; never nil
+	Proxy    bool               `json:"proxy,omitempty"` // Proxy means that the file was checked as a proxy's.
 }
 
 func configCheck(std *display.Streams, file string, asJSON bool) error {
-	found, err := settings.Check(file, secret.HasKeyInEnvironment() || settings.KeyBeside(file) != "")
+	text, err := settings.Read(file)
 	if err != nil {
 		return err
 	}
+	program, whose := settings.Node(secret.HasKeyInEnvironment() || settings.KeyBeside(file) != ""), ""
+	isForProxy := settings.IsForProxy(text, proxyProgram)
+	if isForProxy {
+		program, whose = proxyProgram, " (a proxy's settings)"
+	}
+	found := settings.Check(text, program, std.Err)
 	for i, m := range found {
 		found[i].Problem, found[i].Remedy = redact.Secrets(m.Problem), redact.Secrets(m.Remedy)
 	}
 	if asJSON {
-		err = display.PrintJSON(std.Out, configReport{file, append([]settings.Mistake{}, found...)})
+		err = display.PrintJSON(std.Out, configReport{file, append([]settings.Mistake{}, found...), isForProxy})
 	} else {
 		out := bufio.NewWriter(std.Out)
 		for _, m := range found {
@@ -89,11 +100,19 @@ func configCheck(std *display.Streams, file string, asJSON bool) error {
 	case err != nil:
 		return err
 	case len(found) > 0:
-		return exit.Configf("mistakes in %s: %d", file, len(found))
+		return exit.Configf("mistakes in %s: %d%s", file, len(found), whose)
 	case !asJSON:
-		fmt.Fprintf(std.Out, "%s: no mistakes\n", display.Escape(file))
+		fmt.Fprintf(std.Out, "%s: no mistakes%s\n", display.Escape(file), whose)
 	}
 	return nil
+}
+
+// proxyProgram is the [settings.Program] of the proxy.
+func proxyProgram() (*flag.FlagSet, func() error) {
+	flags := cli.NewFlags("proxy")
+	var o sidecar.Options
+	o.Define(flags)
+	return flags, o.CheckFlags
 }
 
 func configShowCommand(std *display.Streams) *ffcli.Command {

@@ -18,9 +18,10 @@ import (
 // shows is accepted.
 func TestExampleSettings(t *testing.T) {
 	const file = "../../examples/sessnode.toml"
-	found, err := settings.Check(file, false)
-	if err != nil || len(found) > 0 {
-		t.Errorf("%v, %v", found, err)
+	for _, example := range []string{file, "../../examples/proxy.toml"} {
+		if code, mistakes, _ := run(t, "config", "check", example); code != exit.OK {
+			t.Errorf("%s has mistakes: %s", example, mistakes)
+		}
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -26,9 +26,9 @@ func importCommand(std *display.Streams) *ffcli.Command {
 	flags.StringVar(&source.PasswordFile, "from-password-file", "", "`FILE` with the password of that server; or put it into the URL and pass that in SESSNODE_FROM")
 	flags.StringVar(&source.Match, "match", "", "`PATTERN` of the keys to import from Redis, such as 'sess:*' (default all)")
 	flags.BoolVar(&source.SkipOtherTypes, "skip-other-types", false, "succeed even if Redis keys are skipped because their type is not string, hash, set, zset or list")
-	flags.Var(source.Rules.Libraries(), "redis-sessions", "session `LIBRARIES` that the nodes name; see 'sessnode serve -h'")
+	flags.Var(source.Rules.Libraries(), "redis-sessions", "session `LIBRARIES`, as in 'sessnode serve -h' (default those of the nodes)")
 	flags.Var(&source.Rules, "redis-rules",
-		"`RULES` of the nodes, so that keys from Redis get their users and held locks are skipped; see 'sessnode serve -h'")
+		"`RULES` by which keys get their users and held locks are skipped, as in 'sessnode serve -h' (default those of the nodes)")
 	flags.StringVar(&conn.App, "app", "", "`APP` is the application to import the Redis keys into (default the one named '"+client.AppDefault+"')")
 	asJSON := flags.Bool("json", false, "print JSON")
 	return &ffcli.Command{
@@ -45,8 +45,10 @@ without downtime, name the first export in -since when you import the second. Se
 With -from, it imports strings, hashes, sets, sorted sets and lists from Redis, with their TTL, for 'sessnode serve -redis'.
 Import once while the application still uses Redis, and again after it has switched to sessnode. The second import
 brings the changes and logouts in between. Give -app the application that the proxy or the clients use, because they read
-no other. Give -redis-sessions and -redis-rules as on the nodes or proxies. Without their user: rule, 'sessnode logout'
-misses the sessions. If -match matches no key, the command exits with 6. See docs/operations/migrating-from-redis.md.
+no other. If -match matches no key, the command exits with 6. See docs/operations/migrating-from-redis.md.
+
+The import takes -redis-sessions and -redis-rules from the nodes. Give them here only if your proxies have their own, or if
+the nodes are older than v0.7. Otherwise 'sessnode logout' would miss the imported sessions.
 
 Append ?cluster=node to the URL to import from one primary of a Redis Cluster. Append ?same-as=HOST:PORT or
 ?same-as=none if the command cannot tell whether an earlier import came from the same Redis server.
@@ -54,8 +56,7 @@ Append ?cluster=node to the URL to import from one primary of a Redis Cluster. A
 EXAMPLES
   sessnode import -key-file cluster.key sessions.export
   sessnode import -key-file new.key -from-key-file old.key -since first.export second.export
-  sessnode import -key-file cluster.key -app shop -from redis://10.0.0.9:6379/0 -match 'sess:*' \
-    -redis-sessions express -redis-rules 'user:passport.user=sess:*'`,
+  sessnode import -key-file cluster.key -app shop -from redis://10.0.0.9:6379/0 -match 'sess:*'`,
 		FlagSet: flags,
 		Options: []ff.Option{cli.FromEnvironment()},
 		Exec: func(ctx context.Context, args []string) error {

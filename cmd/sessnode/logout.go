@@ -36,7 +36,7 @@ func logoutCommand(std *display.Streams) *ffcli.Command {
 		LongHelp: `The user is logged out on every device. To end only one session, use 'sessnode destroy'.
 
 USER is the name exactly as 'sessnode sessions' shows it. Go programs set it with SetPrincipal, Tomcat and Spring at the
-login, and Redis libraries through SESSION.LOGIN or a user: rule in -redis-rules. Without -app, the command applies to all
+login, and Redis libraries through -redis-sessions, a user: rule or SESSION.LOGIN. Without -app, the command applies to all
 applications that have sessions. It covers all sites of an application, even if a site rule keeps their users apart.
 
 The command fails if the user has no session, or if an unreachable member may hold some: repeat it when that is back. The
@@ -78,7 +78,7 @@ EXAMPLES
 				r.Blocked = block.String()
 			} else if r.Complete && r.Sessions == 0 {
 				err = exit.Explain(replica.ErrNotFound, "%q has no session: 'sessnode sessions -by user' lists the users; "+
-					"sessions of Redis libraries have one only under a user: rule or after SESSION.LOGIN", r.User)
+					"sessions of Redis libraries get one from -redis-sessions, a user: rule or SESSION.LOGIN", r.User)
 			}
 			if *asJSON {
 				return cmp.Or(err, display.PrintJSON(std.Out, r))

@@ -56,6 +56,7 @@ func runCommand(ctx context.Context, std *display.Streams, args []string) int {
 	defer release()
 	err := cli.CheckSubcommand(chosen, name, rest)
 	if err == nil {
+		chosen.FlagSet.SetOutput(std.Err)
 		err = cli.Parse(chosen, name, rest)
 	}
 	if err == nil {

@@ -100,10 +100,12 @@ type job struct {
 type entry struct {
 	key   string
 	value datatype.Value
-	until int64 // until is when the key expires, in Unix milliseconds, or 0 if it has no TTL.
-	ended bool  // ended means that the key is gone from Redis.
-	used  bool  // used means that the key is gone, and its session has had a commit here.
-	err   error
+	// isFull means that the value leaves no room for attributes that no rule requires.
+	isFull bool
+	until  int64 // until is when the key expires, in Unix milliseconds, or 0 if it has no TTL.
+	ended  bool  // ended means that the key is gone from Redis.
+	used   bool  // used means that the key is gone, and its session has had a commit here.
+	err    error
 }
 
 // run puts the entries that find passes on into the store, several at a time.
@@ -301,8 +303,8 @@ func (t *job) put(ctx context.Context, e entry, result *Result) error {
 	if errors.Is(err, replica.ErrTooLarge) && e.value.Kind != datatype.String {
 		err = t.merge(ctx, t.version(&f, e, user, true))
 	}
-	if errors.Is(err, replica.ErrTooLarge) && len(user) > 0 {
-		user = nil
+	if errors.Is(err, replica.ErrTooLarge) {
+		user, e.isFull = nil, true
 		err = t.merge(ctx, t.version(&f, e, nil, true))
 	}
 	now, unchanged := time.Now(), errors.Is(err, replica.ErrExists)
@@ -370,7 +372,7 @@ func (t *job) version(f *keyspace.Found, e entry, user []byte, overflow bool) *r
 	if len(user) == 0 || owner.User != string(user) {
 		owner = rules.Owner{User: string(user)}
 	}
-	if t.to.Rules.LifetimeOf(e.key) > 0 {
+	if t.recordsStart(f, &e) {
 		owner.Identity = t.identityOf(f, owner.User)
 	}
 	changes = owner.AddTo(changes, nil)
@@ -389,6 +391,17 @@ func (t *job) version(f *keyspace.Found, e entry, user []byte, overflow bool) *r
 	v := replica.Written(key, changes, t.stamp)
 	v.Born, v.Settings = t.stamp, settings
 	return v
+}
+
+// recordsStart reports whether an entry gets an identity that says when its age begins. Every new key that could be a session gets one,
+// because a proxy may have a lifetime rule that the import does not know, and would find the key as old as importBackdate.
+func (t *job) recordsStart(f *keyspace.Found, e *entry) bool {
+	if t.to.Rules.LifetimeOf(e.key) > 0 {
+		return true
+	}
+	mayBeSession := e.value.Kind == datatype.String || e.value.Kind == datatype.Hash
+	isNewOrHasStart := f.Session == nil || f.Owner().Identity != ""
+	return mayBeSession && isNewOrHasStart && !e.isFull
 }
 
 // identityOf returns the identity with which the age of a session counts from its first import, or from the import that has found its

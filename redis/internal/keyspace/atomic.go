@@ -171,6 +171,7 @@ func (a *attempt) run(ctx context.Context, known, contended []Name, giveUpAt tim
 	}
 	for _, k := range changed {
 		a.space.noteStored(k.Name, k.value)
+		a.writerOf(k).noteMatch(k.value)
 	}
 	for _, k := range a.keys {
 		if err := a.writerOf(k).finish(ctx, &k.Found, k.value); err != nil && len(changed) == 0 {

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/text/redact"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/rules"
 )
@@ -17,7 +18,7 @@ type droppedLog struct {
 	loggedAt time.Time
 }
 
-// dropped counts a stale write, and logs it at a limited rate. The key is a credential, and is not logged.
+// dropped counts a stale write, and logs it at a limited rate. The key is a credential, so it is shortened.
 func (s *Space) dropped(f *Found, v *datatype.Value, by *Caller) {
 	rule := s.rules.GuardOf(f.Name.Key)
 	if rule.Is(rules.NewIDs) && v.Stale == "" {
@@ -41,7 +42,7 @@ func (s *Space) dropped(f *Found, v *datatype.Value, by *Caller) {
 		detail = slog.String("reason", string(v.Stale))
 	}
 	s.log.Warn("redis: dropped a write to a logged-out session", "rule", rule.String(), "command", by.Command,
-		"client", by.Client.Host, "writes", count, detail)
+		"client", by.Client.Host, "writes", count, detail, "key", redact.Key(f.Name.Key))
 }
 
 // remedyFor says what to do if a rule drops writes that are not stale.

@@ -49,3 +49,16 @@ func (w *writer) commitWithOwner(ctx context.Context, c *replica.Commit, v *data
 	}
 	return res, err
 }
+
+// noteMatch counts a write that has taken effect for the library of its key.
+func (w *writer) noteMatch(v *datatype.Value) {
+	if !v.Exists() {
+		return
+	}
+	write := rules.Write{IsNew: !v.Existed}
+	if w.rule.Protects() && !rules.OwnerBefore(v).HasHadUser() {
+		after, _ := w.ownerAfter(v)
+		write.GotUser = after.User != ""
+	}
+	w.space.advisor.NoteWrite(w.name.Key, write)
+}

@@ -61,7 +61,7 @@ func CommandNames(c *ffcli.Command) (names []string) {
 // unparsed matches the flag package's error for an invalid value.
 var unparsed = regexp.MustCompile(`(?:flag "?-?|for -)([a-z-]+)"?(.*): parse error$`)
 
-// Parse parses the flags of a command. Invalid input becomes a usage error.
+// Parse parses the flags of a command. Invalid input becomes a usage error, and warnings go to the output of the flags.
 func Parse(c *ffcli.Command, name string, args []string) error {
 	args, err := flagsFirst(c.FlagSet, args)
 	if err == nil {

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"flag"
+	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -33,6 +34,7 @@ func mayBeEmpty(command, flag string) bool {
 type typedValue struct {
 	flag       flag.Flag // with the real value
 	mayBeEmpty bool
+	warnings   io.Writer
 }
 
 // Set implements flag.Value.
@@ -44,6 +46,7 @@ func (v *typedValue) Set(text string) error {
 	if err != nil {
 		return err
 	}
+	flagvalue.WarnOfMonths(v.warnings, &v.flag, text)
 	return v.flag.Value.Set(text)
 }
 
@@ -56,8 +59,14 @@ func (v *typedValue) IsBoolFlag() bool { return flagvalue.IsToggle(&v.flag) }
 // parseTyped is c.Parse for values as people type them, on the command line and in the environment. name is the command's full name.
 func parseTyped(c *ffcli.Command, name string, args []string) error {
 	command, _, _ := strings.Cut(strings.TrimPrefix(name, "sessnode "), " ")
+	warnings := c.FlagSet.Output()
+	c.FlagSet.SetOutput(io.Discard) // The caller prints the errors and the help.
+	defer func() {
+		c.FlagSet.SetOutput(warnings)
+		c.FlagSet.Usage = func() {}
+	}()
 	c.FlagSet.VisitAll(func(f *flag.Flag) {
-		f.Value = &typedValue{*f, mayBeEmpty(command, f.Name)}
+		f.Value = &typedValue{*f, mayBeEmpty(command, f.Name), warnings}
 	})
 	defer c.FlagSet.VisitAll(func(f *flag.Flag) { f.Value = f.Value.(*typedValue).flag.Value })
 	if at := slices.Index(args, "--"); at >= 0 && takesPath(c) {

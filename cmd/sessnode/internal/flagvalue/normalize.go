@@ -31,12 +31,13 @@ var (
 	onWords  = []string{"on", "yes", "true", "enabled"}
 )
 
-// Set is flags.Set for a value as people type it.
+// Set is flags.Set for a value as people type it. Warnings go to the output of flags.
 func Set(flags *flag.FlagSet, name, text string) error {
 	text, err := Normalize(flags.Lookup(name), text)
 	if err != nil {
 		return err
 	}
+	WarnOfMonths(flags.Output(), flags.Lookup(name), text)
 	return flags.Set(name, text)
 }
 

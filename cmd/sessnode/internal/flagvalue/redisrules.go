@@ -1,12 +1,18 @@
 package flagvalue
 
 import (
+	"errors"
 	"flag"
+	"slices"
 	"strings"
 
 	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/internal/redis/rulereport"
 	"github.com/sessnode/sessnode/redis"
 )
+
+// clusterRules is the value of -redis-rules with which a proxy or an import takes both settings from the nodes.
+const clusterRules = "cluster"
 
 // RedisRules is the value of -redis-rules, which may be repeated. Its rules include those of -redis-sessions.
 type RedisRules struct {
@@ -43,7 +49,31 @@ func (r *RedisRules) WithoutLibraries() redis.Rules {
 	return rules
 }
 
+// FromCluster reports whether the rules are to be taken from the nodes.
+func (r *RedisRules) FromCluster() bool { return NamesCluster(r.given) }
+
+// NamesCluster reports whether a value of -redis-rules has the word cluster.
+func NamesCluster(rules string) bool { return slices.ContainsFunc(rulereport.Items(rules), isCluster) }
+
+// Settings returns both settings as they were given.
+func (r *RedisRules) Settings() rulereport.Settings {
+	return rulereport.Settings{Libraries: r.libraries, Rules: r.given, Digest: rulereport.DigestOf(r.Rules.String())}
+}
+
+// Adopt replaces both settings.
+func (r *RedisRules) Adopt(s rulereport.Settings) error { return r.parse(s.Rules, s.Libraries) }
+
+func isCluster(item string) bool { return strings.EqualFold(item, clusterRules) }
+
 func (r *RedisRules) parse(given, libraries string) error {
+	if NamesCluster(given) {
+		others := slices.DeleteFunc(rulereport.Items(appendItems(given, libraries)), isCluster)
+		if len(others) > 0 {
+			return errors.New("-redis-rules cluster takes all libraries and rules from the nodes: move the others into the nodes' settings")
+		}
+		*r = RedisRules{given: given}
+		return nil
+	}
 	rules, err := redis.ParseRules(given)
 	if err != nil {
 		return err

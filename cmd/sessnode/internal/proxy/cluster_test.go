@@ -2,6 +2,7 @@ package proxy_test
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/proxy"
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -34,10 +36,15 @@ type world struct {
 	runs    sync.WaitGroup
 }
 
-func inWorld(t *testing.T, test func(t *testing.T, w *world)) {
+func inWorld(t *testing.T, test func(t *testing.T, w *world)) { inWorldWithRules(t, nil, test) }
+
+func inWorldWithRules(t *testing.T, rules func(context.Context, *client.Client) (redis.Rules, error), test func(t *testing.T, w *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, network: testcluster.NewNetwork(t)}
-		w.Cluster = proxy.New(proxy.Config{Dial: w.dial, IsFinal: func(error) bool { return false }, Timeout: 5 * time.Second, Log: discard})
+		w.Cluster = proxy.New(proxy.Config{
+			Rules: rules, Name: rand.Text, // Each Redis server of a test counts as a proxy of its own.
+			Dial: w.dial, IsFinal: func(error) bool { return false }, Timeout: 5 * time.Second, Log: discard,
+		})
 		ctx, stop := context.WithCancel(t.Context())
 		w.runs.Go(func() {
 			if err := w.Run(ctx); err != nil {

@@ -2,9 +2,6 @@ package proxy
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -22,42 +19,31 @@ const (
 // ShowWarnings sends warnings to all members, whose status shows them, until stop is called. A Redis server whose store is the cluster
 // calls this itself.
 func (c *Cluster) ShowWarnings(list func() []string) (stop func()) {
-	return c.keepTelling("warn", func() string { return strings.Join(list(), "\n") }, func([][]byte) {})
-}
-
-// ShowRules makes the members compare a digest of the proxy's session rules with their own and those of the application's other proxies,
-// until stop is called. A Redis server whose store is the cluster calls this itself.
-func (c *Cluster) ShowRules(app string, digest uint32) (stop func()) {
-	differed := false
-	return c.keepTelling("rules", func() string { return fmt.Sprintf("%d %s", digest, app) }, func(answers [][]byte) {
-		var warnings []string
-		differs := slices.ContainsFunc(answers, func(answer []byte) bool { return json.Unmarshal(answer, &warnings) == nil && len(warnings) > 0 })
-		if differs && !differed {
-			c.conf.Log.Warn("a node reports that session rules differ", "warning", warnings[0])
-		}
-		differed = differs
+	return c.keepTelling(warnCheckEvery, func() string { return strings.Join(list(), "\n") }, func(ctx context.Context, text string) {
+		c.tell(ctx, func(ctx context.Context, addr string) ([]byte, error) { return c.client.Admin(ctx, addr, "warn", text) })
 	})
 }
 
-// keepTelling sends an admin command to all members while its argument is not empty, until stop is called.
-func (c *Cluster) keepTelling(command string, argument func() string, answered func([][]byte)) (stop func()) {
+// keepTelling sends a text that is not empty when it has changed or is due again, until stop is called.
+func (c *Cluster) keepTelling(checkEvery time.Duration, current func() string, send func(context.Context, string)) (stop func()) {
 	return background.Go(context.Background(), func(ctx context.Context) {
 		var sent string
 		var sentAt time.Time
-		for ; ctx.Err() == nil; sleep.For(ctx, warnCheckEvery) {
-			text := argument()
+		for ; ctx.Err() == nil; sleep.For(ctx, checkEvery) {
+			text := current()
 			if text != "" && c.Client() != nil && (text != sent || time.Since(sentAt) >= warnRepeatEvery) {
 				sent, sentAt = text, time.Now()
-				answered(c.tell(ctx, command, text))
+				send(ctx, text)
 			}
 		}
 	})
 }
 
-func (c *Cluster) tell(ctx context.Context, command, argument string) (answers [][]byte) {
+// tell sends an admin command to each member.
+func (c *Cluster) tell(ctx context.Context, ask func(ctx context.Context, addr string) ([]byte, error)) (answers [][]byte) {
 	for _, m := range c.client.Members() {
 		attempt, cancel := context.WithTimeout(ctx, warnTimeout)
-		if answer, err := c.client.Admin(attempt, m.Addr, command, argument); err == nil { // It is repeated, and earlier releases refuse it.
+		if answer, err := ask(attempt, m.Addr); err == nil { // It is repeated, and earlier releases refuse it.
 			answers = append(answers, answer)
 		}
 		cancel()

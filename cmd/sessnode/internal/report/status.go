@@ -73,9 +73,7 @@ func PrintStatusText(w io.Writer, document []byte, seen *ETA) error {
 	if s.Store != nil && s.Store.Archive != nil {
 		fmt.Fprintln(w, archived(*s.Store.Archive, s.Cluster != ""))
 	}
-	if s.Redis.Libraries != "" {
-		fmt.Fprintf(w, "protected session libraries: %s\n", display.Escape(s.Redis.Libraries))
-	}
+	printLibraries(w, s)
 	if s.Redis.UnmergedWrites > 0 {
 		fmt.Fprintf(w, "Redis writes that could not be merged: %d\n", s.Redis.UnmergedWrites)
 	}
@@ -87,6 +85,9 @@ func PrintStatusText(w io.Writer, document []byte, seen *ETA) error {
 		fmt.Fprintf(w, "admin listener at %s\n", s.Admin)
 	}
 	if err := printZones(w, s); err != nil {
+		return err
+	}
+	if err := printProxies(w, s.RedisRules); err != nil {
 		return err
 	}
 	if err := printGroups(w, s.Groups); err != nil {

@@ -96,6 +96,7 @@ func serveAt(ctx context.Context, std *display.Streams, s Options, conf node.Con
 	if err != nil {
 		return false, err
 	}
+	s.redis.ShareRules(n)
 	redisServer, err := s.redis.Open(n, conf)
 	if err != nil {
 		return false, err

@@ -2,7 +2,9 @@ package settings
 
 import (
 	"cmp"
+	"flag"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -13,15 +15,41 @@ import (
 	"github.com/sessnode/sessnode/node"
 )
 
-// Check lists every mistake in a file: syntax errors, invalid values, and settings that contradict each other. hasKey says that the node
-// gets a key although the file may name none.
-func Check(file string, hasKey bool) ([]Mistake, error) {
-	flags := cli.NewFlags("serve")
-	new(serve.Options).Define(flags)
-	entries, mistakes, err := readSettings(file, flags)
-	if err != nil {
-		return nil, err
+// Program returns new flags of a command that reads a settings file. Once they are set, check returns the error with which the command
+// would fail to start, as far as it can be found without opening files or sockets.
+type Program func() (flags *flag.FlagSet, check func() error)
+
+// Node returns the Program of serve. hasKey says that the node gets a key although its file may name none.
+func Node(hasKey bool) Program {
+	return func() (*flag.FlagSet, func() error) {
+		flags := cli.NewFlags("serve")
+		var s serve.Options
+		s.Define(flags)
+		return flags, func() error {
+			conf, err := s.ConfigFromFlags()
+			if err != nil {
+				return err
+			}
+			return serve.CheckKey(conf, s.KeyFile != "" || hasKey)
+		}
 	}
+}
+
+// IsForProxy reports whether a file has more settings that only a proxy takes than ones that only a node takes.
+func IsForProxy(text []byte, proxy Program) bool {
+	nodeFlags, _ := Node(false)()
+	proxyFlags, _ := proxy()
+	forNode, _ := Parse(text, nodeFlags)
+	forProxy, _ := Parse(text, proxyFlags)
+	forNode = slices.DeleteFunc(forNode, func(e Entry) bool { return e.Name == "redis-rules" && flagvalue.NamesCluster(e.Value) })
+	return len(forProxy) > len(forNode)
+}
+
+// Check lists every mistake in the text of a file: syntax errors, invalid values, and settings that contradict each other.
+func Check(text []byte, program Program, warnings io.Writer) []Mistake {
+	flags, _ := program()
+	flags.SetOutput(warnings)
+	entries, mistakes := Parse(text, flags)
 	var usable []Entry
 	for _, e := range entries {
 		if err := flagvalue.Set(flags, e.Name, e.Value); err != nil && !e.bad {
@@ -30,9 +58,9 @@ func Check(file string, hasKey bool) ([]Mistake, error) {
 		}
 		usable = append(usable, replacement(e)...)
 	}
-	mistakes = append(mistakes, contradictions(usable, hasKey)...)
+	mistakes = append(mistakes, contradictions(usable, program)...)
 	slices.SortStableFunc(mistakes, func(a, b Mistake) int { return cmp.Compare(a.Line, b.Line) })
-	return mistakes, nil
+	return mistakes
 }
 
 // replacement returns what stands in for a setting while the others are checked: the setting itself, or nothing if it
@@ -49,17 +77,17 @@ func replacement(e Entry) []Entry {
 	return nil
 }
 
-// contradictions lists the settings that serve would reject although each is valid by itself. Validation reports one error
+// contradictions lists the settings that the program would reject although each is valid by itself. Validation reports one error
 // at a time, so the settings that cause it are found and removed until no error is left.
-func contradictions(entries []Entry, hasKey bool) (found []Mistake) {
+func contradictions(entries []Entry, program Program) (found []Mistake) {
 	for {
-		refused := startError(entries, hasKey)
+		refused := startError(entries, program)
 		if refused == nil {
 			return found
 		}
-		at := causesOf(entries, hasKey, refused)
+		at := causesOf(entries, program, refused)
 		if len(at) == 0 {
-			return append(found, Mistake{0, "together", remedyOf(refused)}) // unreachable: serve starts without any setting
+			return append(found, Mistake{0, "together", remedyOf(refused)}) // unreachable: both programs start without any setting
 		}
 		var rest []Entry
 		for _, e := range entries {
@@ -74,10 +102,10 @@ func contradictions(entries []Entry, hasKey bool) (found []Mistake) {
 }
 
 // causesOf returns a minimal set of settings that together cause the given error.
-func causesOf(entries []Entry, hasKey bool, refused error) []Entry {
+func causesOf(entries []Entry, program Program, refused error) []Entry {
 	for i := 0; i < len(entries); {
 		rest := slices.Delete(slices.Clone(entries), i, i+1)
-		if err := startError(rest, hasKey); err != nil && err.Error() == refused.Error() {
+		if err := startError(rest, program); err != nil && err.Error() == refused.Error() {
 			entries, i = rest, 0 // without it, another one may be unnecessary too
 		} else {
 			i++
@@ -86,22 +114,15 @@ func causesOf(entries []Entry, hasKey bool, refused error) []Entry {
 	return entries
 }
 
-// startError returns the error with which serve would fail to start, as far as it can be found without opening files or
-// sockets.
-func startError(entries []Entry, hasKey bool) error {
-	flags := cli.NewFlags("serve")
-	var s serve.Options
-	s.Define(flags)
+// startError returns the error with which the program would fail to start.
+func startError(entries []Entry, program Program) error {
+	flags, check := program()
 	for _, e := range entries {
 		if err := flagvalue.Set(flags, e.Name, e.Value); err != nil {
 			return err
 		}
 	}
-	conf, err := s.ConfigFromFlags()
-	if err != nil {
-		return err
-	}
-	return serve.CheckKey(conf, s.KeyFile != "" || hasKey)
+	return check()
 }
 
 // remedyOf returns the text of an error without the prefix that all configuration errors share.

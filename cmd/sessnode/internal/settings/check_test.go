@@ -15,7 +15,7 @@ func TestContradictions(t *testing.T) {
 		entries = append(entries, Entry{Name: e[0], Value: e[1], Line: i + 1})
 	}
 	var got []string
-	for _, m := range contradictions(entries, false) {
+	for _, m := range contradictions(entries, Node(false)) {
 		got = append(got, fmt.Sprint(m.Line))
 	}
 	if diff := cmp.Diff("3 6", strings.Join(got, " ")); diff != "" {

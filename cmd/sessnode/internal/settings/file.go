@@ -46,17 +46,26 @@ func (m Mistake) Error() string { return fmt.Sprintf("%d: %s: %s", m.Line, m.Pro
 // readSettings reads a settings file: TOML whose keys are the names of flags. It returns the settings and all mistakes, both
 // by line. The error is about reading the file.
 func readSettings(file string, known *flag.FlagSet) ([]Entry, []Mistake, error) {
-	text, err := usertext.ReadFile(file, settingsSizeMax)
-	switch {
-	case errors.Is(err, fs.ErrPermission):
-		return nil, nil, fmt.Errorf("%w: use sudo, or let this user read the file", err)
-	case errors.Is(err, fs.ErrNotExist):
-		return nil, nil, fmt.Errorf("%w: name a file that exists", err)
-	case err != nil:
-		return nil, nil, exit.AsConfig(err)
+	text, err := Read(file)
+	if err != nil {
+		return nil, nil, err
 	}
 	entries, mistakes := Parse(text, known)
 	return entries, mistakes, nil
+}
+
+// Read returns the text of a settings file.
+func Read(file string) ([]byte, error) {
+	text, err := usertext.ReadFile(file, settingsSizeMax)
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return nil, fmt.Errorf("%w: use sudo, or let this user read the file", err)
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, fmt.Errorf("%w: name a file that exists", err)
+	case err != nil:
+		return nil, exit.AsConfig(err)
+	}
+	return text, nil
 }
 
 // Parse is readSettings for the content of a file.

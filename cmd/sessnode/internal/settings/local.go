@@ -44,7 +44,7 @@ type localFlag struct {
 // DefineLocal registers -config. Once all flags are parsed, use gets the settings of this machine's node.
 func DefineLocal(flags *flag.FlagSet, use func(Local)) {
 	flags.Var(&localFlag{InstalledFile, use}, service.ConfigFlag,
-		"`FILE` with the settings of this machine's node, which supply the defaults, or none")
+		"`FILE` with the settings of this machine's node, which supply its address and credentials, or none")
 }
 
 // Set implements flag.Value.

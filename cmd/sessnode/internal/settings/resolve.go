@@ -68,7 +68,8 @@ func Resolve(flags *flag.FlagSet) (Origins, error) {
 	return from, nil
 }
 
-// mistakeError returns the error for a mistake in a settings file. 'sessnode config check' supports only the settings of a node.
+// mistakeError returns the error for a mistake in a settings file. A proxy that was given a node's file would learn nothing from
+// 'sessnode config check'.
 func mistakeError(file string, m Mistake, flags *flag.FlagSet) error {
 	if flags.Name() == "proxy" {
 		return exit.Configf("%s:%w", file, m)

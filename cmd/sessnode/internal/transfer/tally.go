@@ -86,8 +86,8 @@ func (c caveats) warn(w io.Writer, lifetimeMax time.Duration) {
 			"-limits lifetime= and import again\n", lifetimeMax, c.Shortened)
 	}
 	if c.NoUser > 0 {
-		fmt.Fprintf(w, "WARNING: keys without a user, which 'sessnode logout USER' will miss: %d. If the nodes or proxies have a user: rule "+
-			"for them, import again with the same -redis-rules; if you did, these values name no user\n", c.NoUser)
+		fmt.Fprintf(w, "WARNING: keys without a user, which 'sessnode logout USER' will miss: %d. If these are logins, give the nodes "+
+			"your library in -redis-sessions or a user: rule in -redis-rules, and import again; for nodes before v0.7, repeat those flags here\n", c.NoUser)
 	}
 	if c.Renewed > 0 {
 		fmt.Fprintf(w, "WARNING: sessions that were logged out although their TTL was renewed here: %d. Redis no longer has them, and does not "+

@@ -1,0 +1,98 @@
+package redis
+
+import (
+	"context"
+	"slices"
+
+	"github.com/sessnode/sessnode/internal/redis/rulereport"
+	"github.com/sessnode/sessnode/internal/warning"
+)
+
+// lateRules is a store that supplies the rules once it has reached the nodes, as a proxy's cluster does under -redis-rules cluster.
+type lateRules interface {
+	// SuppliesRules reports whether the store's rules replace Config.Rules.
+	SuppliesRules() bool
+	// AwaitRules waits for the rules for a limited time.
+	AwaitRules(context.Context) (Rules, error)
+}
+
+// Advice returns the current warnings about keys and commands that work, but may not do what the application expects. After
+// [Server.TakeOver], they name the imported keys that look like sessions and match no rule.
+func (s *Server) Advice() []string {
+	if s.lacksRules.Load() {
+		return nil
+	}
+	return warning.Texts(s.advisor.Warnings())
+}
+
+// awaitRules returns nil once Config.Rules may be read.
+func (s *Server) awaitRules(ctx context.Context) error {
+	if !s.lacksRules.Load() {
+		return nil
+	}
+	rules, err := s.conf.Store.(lateRules).AwaitRules(ctx)
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.lacksRules.Load() {
+		s.conf.Rules = rules
+		s.lacksRules.Store(false)
+	}
+	return nil
+}
+
+// awaitRulesFor is awaitRules for a command that may touch a key. The commands of an EXEC have waited when they were queued.
+func (c *conn) awaitRulesFor(cmd *command) error {
+	if !c.server.lacksRules.Load() || cmd.atOnce != nil || slices.Contains([]string{"info", "exec"}, cmd.name) {
+		return nil
+	}
+	return c.server.awaitRules(c.ctx)
+}
+
+// showLateRules is showRules for rules that the server must wait for. It returns when ctx is done.
+func (s *Server) showLateRules(ctx context.Context) {
+	for s.awaitRules(ctx) != nil {
+		if ctx.Err() != nil {
+			return
+		}
+	}
+	defer s.showRules()()
+	<-ctx.Done()
+}
+
+// showRules logs what is wrong with the rules. If the store is a node or a proxy's cluster, the nodes learn the rules, what they match, and
+// the server's warnings, until stop is called.
+func (s *Server) showRules() (stop func()) {
+	for _, w := range s.conf.Rules.set.MergeWarnings() {
+		s.conf.Log.Warn("redis: a merge rule cannot work", "warning", w.Text)
+	}
+	for _, w := range s.conf.Rules.set.MergeRisks() {
+		s.conf.Log.Warn("redis: a merge rule puts logins at risk", "warning", w.Text)
+	}
+	for _, w := range s.conf.Rules.set.LifetimeWarnings() {
+		s.conf.Log.Warn("redis: a lifetime rule seems to miss the sessions", "warning", w.Text)
+	}
+	rules := &s.conf.Rules
+	settings := rulereport.Settings{Libraries: rules.libraries, Rules: rules.text, Digest: rulereport.DigestOf(rules.String())}
+	stops := []func(){s.showWarnings()}
+	if n, ok := s.conf.Store.(interface {
+		ShowRules(app string, digest uint32) (stop func())
+	}); ok {
+		stops = append(stops, n.ShowRules(s.conf.App, settings.Digest))
+	}
+	if n, ok := s.conf.Store.(interface {
+		ReportRules(func() rulereport.Report) (stop func())
+	}); ok {
+		stops = append(stops, n.ReportRules(func() rulereport.Report {
+			libraries, otherKeys := s.advisor.Matches()
+			return rulereport.Report{App: s.conf.App, Settings: settings, Libraries: libraries, OtherKeys: otherKeys}
+		}))
+	}
+	return func() {
+		for _, stop := range stops {
+			stop()
+		}
+	}
+}

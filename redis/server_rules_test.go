@@ -1,0 +1,105 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/redis/rulereport"
+	"github.com/sessnode/sessnode/internal/sleep"
+)
+
+// storeWithRules supplies the rules once they are set.
+type storeWithRules struct {
+	Store
+	rules atomic.Pointer[Rules]
+}
+
+func (*storeWithRules) SuppliesRules() bool { return true }
+
+func (s *storeWithRules) AwaitRules(ctx context.Context) (Rules, error) {
+	if rules := s.rules.Load(); rules != nil {
+		return *rules, nil
+	}
+	sleep.For(ctx, time.Millisecond)
+	return Rules{}, errors.New("no rules yet")
+}
+
+func TestNoKeyIsTouchedBeforeTheRulesHaveCome(t *testing.T) {
+	store := &storeWithRules{Store: clienttest.NewStore()}
+	_, c := serveAndDial(t, Config{Store: store})
+	c.transcript(`
+SELECT 1 → OK
+SET shop:1 early → LOADING sessnode cannot serve: no rules yet
+MULTI → OK
+SET shop:1 early → LOADING sessnode cannot serve: no rules yet
+EXEC → EXECABORT Transaction discarded because of previous errors.`)
+	store.rules.Store(new(mustParseRules(t, "final=shop:*", "")))
+	c.transcript(`
+SETNX shop:1 old → 1
+DEL shop:1 → 1
+SET shop:1 late → OK
+EXISTS shop:1 → 0`)
+}
+
+func TestEachSessionAndItsFirstUserCountOnce(t *testing.T) {
+	s, c := serveAndDial(t, Config{Rules: mustParseRules(t, "lifetime:1d,limit:9=sess:,label:device,merge=*", "express,rails")})
+	const ann = `{"passport":{"user":"ann"}}`
+	key := func(letter string) string { return "sess:" + strings.Repeat(letter, 32) }
+	for _, words := range [][]string{
+		{"SET", key("a"), "{}"}, {"SET", key("a"), ann}, {"SET", key("a"), ann, "EX", "100"},
+		{"MSET", key("b"), ann, key("c"), "{}"},
+		{"SET", key("d"), "{}"}, {"SESSION.LOGIN", key("d"), "bob"}, {"SESSION.LOGIN", key("d"), "bob"},
+		{"DEL", key("a")}, {"SET", key("a"), ann},
+		{"INCR", "counter"}, {"INCR", "counter"},
+	} {
+		c.do(words...)
+	}
+	got, otherKeys := s.advisor.Matches()
+	want := []rulereport.Library{
+		{Name: "express", Matched: true, Sessions: 4, WithUser: 3, Rules: []string{"label:device", "lifetime:1d", "merge"}}, {Name: "rails"},
+	}
+	if diff := cmp.Diff(want, got); diff != "" || otherKeys != 1 {
+		t.Errorf("got %d other keys, want 1; libraries (-want +got):\n%s", otherKeys, diff)
+	}
+}
+
+func TestSessionFromBeforeTheStartIsAMatch(t *testing.T) {
+	conf := Config{Store: clienttest.NewStore(), Rules: mustParseRules(t, "", "express")}
+	key := "sess:" + strings.Repeat("a", 32)
+	dial(t, serveTest(t, conf)).do("SET", key, "{}")
+	s, c := serveAndDial(t, conf)
+	c.do("SET", key, `{"cart":1}`)
+	if got, _ := s.advisor.Matches(); !got[0].Matched || got[0].Sessions != 0 {
+		t.Errorf("got %+v, want a match without a new session", got)
+	}
+}
+
+func TestLibraryWithOtherIDsIsReportedUntilARemedy(t *testing.T) {
+	own, usual := "sess:"+strings.Repeat("3f", 32), "sess:"+strings.Repeat("a", 32)
+	for _, test := range []struct {
+		rules     string
+		keys      []string
+		wantWarns bool
+	}{
+		{"", []string{own}, true},
+		{"", []string{own, usual}, false},
+		{"", []string{"cache:1"}, false},
+		{"final=sess:*,user:passport.user=sess:*", []string{own}, false},
+	} {
+		s, c := serveAndDial(t, Config{Rules: mustParseRules(t, test.rules, "express")})
+		for _, key := range test.keys {
+			c.do("SET", key, "{}")
+		}
+		got := strings.Join(s.Advice(), "\n")
+		if strings.Contains(got, "express has matched no session") != test.wantWarns || strings.Contains(got, own) {
+			t.Errorf("%+v: got the warnings %q", test, got)
+		}
+	}
+}
