@@ -373,7 +373,7 @@ func TestDroppedWritesAreLoggedWithTheirRule(t *testing.T) {
 	var log bytes.Buffer
 	t.Run("serve", func(t *testing.T) {
 		c := dial(t, serveTest(t, Config{Log: slog.New(slog.NewTextHandler(&log, nil))}))
-		c.transcript(strings.ReplaceAll("SET KEY 1 → OK\nDEL KEY → 1\nSET KEY 2 → OK\nSET KEY 3 → OK", "KEY", "sess:8Wx0QZ3rVbYksecretHdJm5sGc9a_uQ7"))
+		c.transcript(strings.ReplaceAll("SET KEY 1 → OK\nDEL KEY → 1\nSET KEY 2 → OK\nSET KEY 3 → OK", "KEY", "sess:8Wx0QZ3rVbYk.secretHdJm5sGc9a_uQ7"))
 	})
 	if got := log.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, `rule="new-ids=sess:*" command=set`) || strings.Contains(got, "secret") {
 		t.Errorf("want one line with the rule and without the whole key, got:\n%s", got)
