@@ -82,9 +82,9 @@ sites-test: build ## Express at two sites, with a stretched cluster, a standby o
 	$(MAKE) examples/redis/express/node_modules
 	$(GO) test ./integration/sites -count 1 -timeout 20m -parallel 4 -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
 
-start-pages-test: build java-tools java tomcats ## follow each page in docs/start in a new project; installs what they need (apt-get, root; npm; pip; Maven); ARGS='-run /laravel'
+start-pages-test: build java-tools java tomcats ## follow each page in docs/start and the production page in a new project; installs what they need (apt-get, root; npm; pip; Maven); ARGS='-run /laravel'
 	.ci/debian-packages $(DEBIAN_NODE) curl:curl unzip:unzip python3-venv php-cli php-redis php-sqlite3 php-laravel-framework \
-		puma ruby-rails ruby-redis ruby-sqlite3 ruby-byebug ruby-listen
+		puma ruby-rails ruby-redis ruby-sqlite3 ruby-byebug ruby-listen ruby-devise
 	$(MAKE) examples/redis/express/node_modules
 	$(GO) test ./integration/startpages -count 1 -timeout 30m -v -bin $(CURDIR)/bin $(ARGS)
 

@@ -45,10 +45,13 @@ func TestChartsLint(t *testing.T) {
 	}
 }
 
-// The manifests are the charts with their default values, for any namespace, below a comment of their own.
+// The manifests are the charts with the values of the manual, for any namespace, below a comment of their own.
 func TestManifestsFollowTheCharts(t *testing.T) {
 	t.Parallel()
-	sources := map[string][]string{"sessnode.yaml": {"sessnode", chart, imageValues}, "proxy-sidecar.yaml": {"shop", shopChart(t)}}
+	sources := map[string][]string{
+		"sessnode.yaml":      {"sessnode", chart, imageValues},
+		"proxy-sidecar.yaml": {"shop", shopChart(t), "sessnode-proxy.settings.redis-rules=cluster"},
+	}
 	for file, from := range sources {
 		file = "../kubernetes/" + file
 		got, err := os.ReadFile(file)

@@ -17,8 +17,24 @@ const (
 
 func followExpress(p *project) {
 	p.startNode()
+	writeExpress(p)
+	checkExpress(p)
+}
+
+func followExpressWithOwnIDs(p *project) {
+	p.startNode(p.inline("final=sess:[0-9a-f]{64}"), p.inline("user:passport.user=sess:[0-9a-f]{64}"))
+	writeExpress(p)
+	p.insertAfter("app.mjs", `session\(\{`, "genid: () => randomBytes(32).toString('hex'),")
+	p.add("app.mjs", "import { randomBytes } from 'node:crypto';")
+	checkExpress(p)
+}
+
+func writeExpress(p *project) {
 	p.run(p.take(connecting, "sh"))
 	p.write(p.inline("app.mjs"), p.take(connecting, "js")+p.take(loggingOut, "js")+p.take(listing, "js"))
+}
+
+func checkExpress(p *project) {
 	p.serve(p.inline("node app.mjs"))
 	p.checkCurl(p.take(listing, "sh"), "", "", "Laptop* Phone", "Laptop*", "Unauthorized")
 	p.checkPromises(siteWithoutForms("bob"))
@@ -75,10 +91,37 @@ func followDjango(p *project) {
 	})
 }
 
-// Debian has Laravel's framework but not its project template, and the tests do not use Composer's registry. So we wrote the new project in
-// testdata ourselves, with the layout and the defaults of laravel/laravel 8.
+const secondGuard = "With a second guard"
+
 func followLaravel(p *project) {
 	p.startNode()
+	writeLaravel(p)
+	p.leaveOut(secondGuard, "php", "the project has one guard")
+	checkLaravel(p)
+}
+
+// The user of the first guard and the administrator both have the id 1.
+func followLaravelWithSecondGuard(p *project) {
+	p.startNode(p.inline("user:owner"))
+	writeLaravel(p)
+	p.insertAfter("app/Providers/AppServiceProvider.php", `function boot\(\)\s*\{`, p.take(secondGuard, "php"))
+	p.insertAfter("config/auth.php", `'guards' => \[`, `'admin' => ['driver' => 'session', 'provider' => 'users'],`)
+	p.add("routes/web.php", `Route::get('/admin/login', fn () => Auth::guard('admin')->loginUsingId(1));
+Route::get('/admin', fn () => Auth::guard('admin')->check() ? 'in' : 'out');`)
+	checkLaravel(p)
+	admin := p.newDevice("Tablet")
+	admin.get("/admin/login")
+	for _, step := range []struct{ user, want string }{{"1", "in"}, {p.inline("admin:1"), "out"}} {
+		p.run("sessnode logout -config none -node " + p.nodeAddr + " " + step.user)
+		if got := admin.get("/admin"); got.Body != step.want {
+			p.t.Fatalf("after the logout of %s, the administrator gets %s, want %s", step.user, got, step.want)
+		}
+	}
+}
+
+// Debian has Laravel's framework but not its project template, and the tests do not use Composer's registry. So we wrote the new project in
+// testdata ourselves, with the layout and the defaults of laravel/laravel 8.
+func writeLaravel(p *project) {
 	p.unpack("laravel")
 
 	p.insertAfter(p.inline("config/database.php"), `'redis' => \[`, p.take(connecting, "php"))
@@ -90,13 +133,42 @@ func followLaravel(p *project) {
 	p.insertAfter("app/Providers/"+p.inline("AppServiceProvider")+".php", `function boot\(\)\s*\{`, p.take(listing, "php"))
 	p.add(routes, p.take(listing, "php"))
 	p.add(routes, p.take(trying, "php"))
+}
+
+func checkLaravel(p *project) {
 	p.run(p.inline("php artisan migrate"))
 	p.serve(p.inline("php artisan serve") + " --port " + p.webPort)
 	p.checkPromises(siteWithButtons(http.StatusFound))
 }
 
-// The gems come from Debian. `bundle add` would ask RubyGems, so the test adds the gem's line itself.
+const withDevise = "With Devise"
+
 func followRails(p *project) {
+	writeRails(p)
+	p.leaveOut(withDevise, "ruby", "the project has its own login")
+	p.serve(p.inline("bin/rails server") + " --port " + p.webPort)
+	p.checkPromises(siteWithButtons(http.StatusUnauthorized))
+}
+
+func followRailsWithDevise(p *project) {
+	writeRails(p)
+	p.add("Gemfile", `gem "devise"`)
+	p.run(`bundle install --local; bin/rails generate devise:install; bin/rails generate devise User; bin/rails db:migrate
+bin/rails runner 'User.create!(email: "ann@example.org", password: "a password")'`)
+	p.add("config/initializers/"+p.inline("session_store.rb"), p.take(withDevise, "ruby"))
+	p.replace("app/controllers/devices_controller.rb", `session\[:user_id\]`, p.inline("current_user&.id"))
+	p.serve(p.inline("bin/rails server") + " --port " + p.webPort)
+	s := siteWithButtons(http.StatusUnauthorized)
+	s.logIn = func(d device) {
+		d.press("/users/sign_in", "Log in", url.Values{"user[email]": {"ann@example.org"}, "user[password]": {"a password"}})
+	}
+	s.logOut = func(d device) { d.press("/login", "Sign out") }
+	p.insertAfter("app/controllers/logins_controller.rb", `<<~ERB`, `<%= button_to "Sign out", "/users/sign_out", method: :delete %>`)
+	p.checkPromises(s)
+}
+
+// The gems come from Debian. `bundle add` would ask RubyGems, so the test adds the gem's line itself.
+func writeRails(p *project) {
 	p.startNode()
 	p.run("rails new . --minimal --skip-sprockets --skip-bundle --skip-git")
 	p.add("Gemfile", `gem "`+strings.TrimPrefix(p.inline("bundle add redis"), "bundle add ")+`"`)
@@ -110,6 +182,4 @@ func followRails(p *project) {
 	p.insertAfter(routes, `routes.draw do`, p.take(listing, "ruby"))
 	p.write(controllers+p.inline("logins_controller.rb"), p.take(trying, "ruby"))
 	p.insertAfter(routes, `routes.draw do`, p.take(trying, "ruby"))
-	p.serve(p.inline("bin/rails server") + " --port " + p.webPort)
-	p.checkPromises(siteWithButtons(http.StatusUnauthorized))
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/txtar"
 
@@ -59,13 +60,16 @@ func newProject(t *testing.T, file string) *project {
 // builtByMake has the commands whose results `make start-pages-test` has put into bin.
 var builtByMake = []string{"go install ./cmd/sessnode", "make java"}
 
-// startNode runs the block that begins every page.
-func (p *project) startNode() {
+// startNode runs the block that begins every page, with further rules for the node.
+func (p *project) startNode(rules ...string) {
 	p.t.Helper()
 	for _, command := range lines(p.take("Start a node", "sh")) {
 		switch {
 		case slices.Contains(builtByMake, command):
 		case strings.HasPrefix(command, "sessnode serve"):
+			for _, rule := range rules {
+				command += " -redis-rules '" + rule + "'"
+			}
 			p.serveNode(command)
 		default:
 			p.run(command)
@@ -116,6 +120,21 @@ func (p *project) run(commands string) string {
 		p.t.Fatalf("%s: %v\n%s%s", commands, err, output, &complaints)
 	}
 	return string(output)
+}
+
+// awaitOutput repeats a command until its output matches a regular expression.
+func (p *project) awaitOutput(command, pattern string) {
+	p.t.Helper()
+	want := regexp.MustCompile(pattern)
+	for until := time.Now().Add(testsite.WaitLimit); ; <-time.After(200 * time.Millisecond) {
+		output := p.run(command)
+		if want.MatchString(output) {
+			return
+		}
+		if time.Now().After(until) {
+			p.t.Fatalf("%s prints nothing that matches %q:\n%s", command, pattern, output)
+		}
+	}
 }
 
 // unpack writes the files of an archive in testdata.

@@ -27,10 +27,13 @@ var readings = []struct {
 }{
 	{"django", "", followDjango},
 	{"express", "", followExpress},
+	{"express", "-own-ids", followExpressWithOwnIDs},
 	{"flask", "", followFlask},
 	{"go", "", followGo},
 	{"laravel", "", followLaravel},
+	{"laravel", "-second-guard", followLaravelWithSecondGuard},
 	{"rails", "", followRails},
+	{"rails", "-devise", followRailsWithDevise},
 	{"spring", "-3-security", followSpringSecurity("boot3")},
 	{"spring", "-4-security", followSpringSecurity("boot4")},
 	{"spring", "-4-own-login", followSpringOwnLogin("boot4")},

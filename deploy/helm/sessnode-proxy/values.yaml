@@ -17,7 +17,7 @@ key:
 tls:
   secret: "" # in place of the key, if the nodes have your own certificates: tls.crt, tls.key and ca.crt
 
-# Further settings of 'sessnode proxy', such as {redis-sessions: "express=myapp:", redis-rules: "merge:cart", timeout: 3s}.
+# Further settings of 'sessnode proxy', such as {redis-rules: cluster, timeout: 3s}. The first takes the libraries and rules from the nodes.
 settings: {}
 
 metrics:

@@ -15,3 +15,5 @@ sessnode-proxy:
   image: {repository: registry.example.org/sessnode, tag: v0.1.0}
   node: sessnode:7946
   key: {secret: shop-sessions}
+  # Add this line, so that the libraries and rules in the settings of the nodes apply. It needs v0.7 or later.
+  # settings: {redis-rules: cluster}
