@@ -36,7 +36,8 @@ func (c *conn) tryOverlap(r *request) bool {
 		return false
 	}
 	key, onOneKey := r.onlyKey()
-	isShared := c.isShared(key)
+	c.noteSharing(key)
+	isShared := c.client.sharedFor > 0
 	if !isShared && !r.waitsForLock() {
 		return false
 	}
@@ -62,21 +63,21 @@ func (c *conn) tryOverlap(r *request) bool {
 		r.client = c.client.detachTransaction()
 		r.size += r.client.batch.sizeBytes
 	}
-	if c.enqueue(r) {
+	isReady := c.enqueue(r)
+	if isReady {
 		c.start(r)
 	}
 	return true
 }
 
-// isShared reports whether the client has lately sent commands that can run concurrently, as libraries do that multiplex all requests over
+// noteSharing tracks whether the client has lately sent commands that can run concurrently, as libraries do that multiplex all requests over
 // one connection. Other clients' commands run in the reading goroutine, which is cheaper. key is the only one of the command just read.
-func (c *conn) isShared(key []byte) bool {
+func (c *conn) noteSharing(key []byte) {
 	if c.out.isRunning() || c.nextCanOverlap(key) {
 		c.client.sharedFor = sharedCommands
 	} else if c.client.sharedFor > 0 {
 		c.client.sharedFor--
 	}
-	return c.client.sharedFor > 0
 }
 
 // nextCanOverlap reports whether another command has arrived that need not wait for one on the given key, which may be nil.
