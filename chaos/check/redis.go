@@ -40,7 +40,7 @@ var redisFaults = []string{history.Kill, history.Pause, "restart", "rolling"}
 // networkFaults are the further kinds under which it is linearizable with guard.
 var networkFaults = []string{history.Cut, "one-way", "ring", "bridge", "flap", "pull", "loss", "delay", "duplicate", "reorder"}
 
-// redis checks each Redis workload for linearizability against redisModel. Nothing is excused.
+// redis checks each Redis workload for linearizability against redisModel.
 func (j *Judge) redis() []Verdict {
 	var all []Verdict
 	for _, c := range redisChecks {
@@ -151,6 +151,7 @@ func (s *session) redisOperations() []*history.Operation {
 // linearizeRedis looks for a valid order of the commands as they were known at a given time.
 func (j *Judge) linearizeRedis(ops []*history.Operation, by, limit time.Duration) porcupine.CheckResult {
 	var steps []porcupine.Operation
+	logouts := slices.DeleteFunc(slices.Clone(ops), func(o *history.Operation) bool { return !j.isPartialLogout(o) })
 	for _, o := range ops {
 		if o.Invoked > by {
 			continue
@@ -160,7 +161,10 @@ func (j *Judge) linearizeRedis(ops []*history.Operation, by, limit time.Duration
 		if !o.Answered() || end > by {
 			step.reply, end = "", never
 		}
-		step.partial = j.faultBetween(o.Invoked-partialAfterFault, o.Returned)
+		step.partial = !j.h.Run.Guard && j.faultBetween(o.Invoked-partialAfterFault, o.Returned)
+		step.overlapsLogout = slices.ContainsFunc(logouts, func(logout *history.Operation) bool {
+			return o.Invoked <= j.logoutEnd(logout) && logout.Invoked <= end
+		})
 		stages := 1
 		if step.words[0] == "RENAME" && (step.reply == "" || step.reply == "+OK") {
 			stages = renameStages
@@ -169,24 +173,33 @@ func (j *Judge) linearizeRedis(ops []*history.Operation, by, limit time.Duration
 			steps = append(steps, porcupine.Operation{Input: step, Call: int64(o.Invoked), Return: int64(end)})
 		}
 	}
-	markLogoutOverlaps(steps)
 	return porcupine.CheckOperationsTimeout(redisModel, steps, max(limit, time.Millisecond))
 }
 
-// markLogoutOverlaps sets redisStep.overlapsLogout in the steps of one group of keys.
-func markLogoutOverlaps(steps []porcupine.Operation) {
-	for _, logout := range steps {
-		if step := logout.Input.(redisStep); step.words[0] != "DEL" || !step.partial {
-			continue
-		}
-		for i, other := range steps {
-			if other.Call <= logout.Return && logout.Call <= other.Return {
-				step := other.Input.(redisStep)
-				step.overlapsLogout = true
-				steps[i].Input = step
-			}
+// isPartialLogout reports whether a command is a DEL during which a member was unreachable. Under guard that makes no difference to a
+// logout, because no other side can be serving.
+func (j *Judge) isPartialLogout(o *history.Operation) bool {
+	isDuring := func(f history.Fault) bool {
+		return f.From <= o.Returned && o.Invoked <= later(cmp.Or(f.Until, never), partialAfterFault)
+	}
+	return !j.h.Run.Guard && strings.HasPrefix(o.Input, "DEL ") && slices.ContainsFunc(j.h.Faults, isDuring)
+}
+
+// unansweredFor is how long a running node may still work on a command that its client has given up.
+const unansweredFor = 5 * time.Second
+
+// logoutEnd returns until when a DEL may have been running. One without an answer may have waited in a paused node.
+func (j *Judge) logoutEnd(o *history.Operation) time.Duration {
+	if o.Answered() {
+		return o.Returned
+	}
+	end := o.Returned
+	for _, f := range j.h.Faults {
+		if f.Kind == history.Pause && f.From <= o.Returned {
+			end = max(end, j.faultEnd(&f))
 		}
 	}
+	return end + unansweredFor
 }
 
 // explainRedis reports the earliest reply that no order allows, with the commands before it.

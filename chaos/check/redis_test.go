@@ -165,22 +165,32 @@ func TestReadDuringALogoutWithAnUnreachableMember(t *testing.T) {
 		inUse = `a SET K {} EX 9 > +OK; `
 		login = `; c SET K {} EX 9 > +OK; final K > nil`
 	)
+	const overlap = "a DEL K > :1 & c GET K > nil"
+	idle := strings.Repeat("d SET other 1 EX 9 > !; ", 4) // Eight seconds pass.
+	killed := []history.Fault{{Kind: history.Kill, From: time.Second, Until: time.Minute}}
+	paused := []history.Fault{{Kind: history.Pause, From: time.Second, Until: time.Minute}}
+	returned := []history.Fault{{Kind: history.Kill, From: time.Second, Until: 2 * time.Second}}
 	tests := []struct {
 		name, text string
-		isKilled   bool
+		faults     []history.Fault
+		isGuarded  bool
 		mayDrop    bool
 	}{
-		{"the read overlaps", inUse + "a DEL K > :1 & c GET K > nil" + login, true, true},
-		{"the read follows", inUse + "a DEL K > :1; c GET K > nil" + login, true, false},
-		{"a second read follows", inUse + "a DEL K > :1 & c GET K > nil; c GET K > nil" + login, true, false},
-		{"every member is reachable", inUse + "a DEL K > :1 & c GET K > nil" + login, false, false},
+		{name: "the read overlaps", text: overlap, faults: killed, mayDrop: true},
+		{name: "the read follows", text: "a DEL K > :1; c GET K > nil", faults: killed},
+		{name: "a second read follows", text: overlap + "; c GET K > nil", faults: killed},
+		{name: "every member is reachable", text: overlap},
+		{name: "the member has returned", text: idle + overlap, faults: returned},
+		{name: "under guard", text: overlap, faults: killed, isGuarded: true},
+		{name: "soon after an unanswered logout", text: "a DEL K > ?; c GET K > nil", faults: killed, mayDrop: true},
+		{name: "long after it", text: "a DEL K > ?; " + idle + "c GET K > nil", faults: killed},
+		{name: "while it may wait in a paused node", text: "a DEL K > ?; " + idle + "c GET K > nil", faults: paused, mayDrop: true},
 	}
 	for workload, key := range map[string]string{"redis-new-ids": "sess:1", "redis-merge": "koa:sess:1"} {
 		for _, tt := range tests {
-			h := redisHistory(workload, key, tt.text)
-			if tt.isKilled {
-				h.Faults = []history.Fault{{Kind: history.Kill, From: time.Second, Until: time.Minute}}
-			}
+			h := redisHistory(workload, key, inUse+tt.text+login)
+			h.Faults = tt.faults
+			h.Run.Guard = tt.isGuarded
 			if v := redisVerdict(t, h, workload); (v.Result != Violated) != tt.mayDrop {
 				t.Errorf("%s, %s: got %s, but that the login may be dropped is %t", workload, tt.name, &v, tt.mayDrop)
 			}

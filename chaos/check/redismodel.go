@@ -18,7 +18,7 @@ type redisStep struct {
 	stage int    // stage counts the stages of a RENAME from 0.
 	// partial means that a member may have been unreachable. A DEL then counts as a logout even if the key is missing.
 	partial bool
-	// overlapsLogout means that a DEL with partial was in flight during this step.
+	// overlapsLogout means that a DEL was in flight during this step; see Judge.isPartialLogout.
 	overlapsLogout bool
 }
 

@@ -56,6 +56,29 @@ func TestStale(t *testing.T) {
 			0-0.5 c add s.a=1 ok
 			split 1-5-6 n1,c|n2,d
 			2-3 d load s ok gone=expired`},
+		{name: "a side that has a copy lacks a write from before the partition", want: Violated, says: "b was there", text: `
+			0-0.2 c add s.a=1 ok
+			0.3-0.5 c add s.b=2 ok
+			split 1-5-6 n1,c|n2,d
+			2-3 d load s ok seen=a:1`},
+		{name: "a side has started the session again", want: OK, text: `
+			0-0.5 c add s.a=1 ok
+			split 1-5-6 n1,c|n2,d
+			2-3 d add s.b=2 ok
+			3-4 d load s ok seen=b:2`},
+		{name: "a side may have only the copy of an evicted backup", want: Nothing, text: `
+			0-0.2 c add s.a=1 ok
+			pause 0.3-0.9 n2
+			0.7-0.8 c add s.b=2 ok
+			split 1-5-6 n1,c|n2,d
+			2-3 d load s ok seen=a:1`},
+		{name: "the cluster was whole again before the partition", want: Violated, says: "b was there", text: `
+			0-0.2 c add s.a=1 ok
+			pause 0.3-0.9 n2
+			0.7-0.8 c add s.b=2 ok copies=1
+			cut 1-5 n2 whole=0.95
+			split 1-5-6 n1,c|n2,d
+			2-3 d load s ok seen=a:1`},
 		{name: "while the sides merge", want: Nothing, text: `
 			split 1-5-6 n1,c|n2,d
 			2-3 c add s.a=1 ok
