@@ -27,6 +27,7 @@ func (n *Node) recordEvents(events []replica.Event) {
 			n.telemetry.counters.primarySilence.add(time.Duration(e.Count) * time.Millisecond)
 		case failover.EventFounded:
 			n.noteBootstrap()
+			n.noteAbsentDisks()
 		case failover.EventLost, failover.EventClaimed:
 			n.telemetry.counters.emptiedAtMS = n.cfg.Clock().Wall
 		case failover.EventOutdated:

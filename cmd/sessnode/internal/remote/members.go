@@ -124,6 +124,7 @@ func Missing(statuses []node.Status) []node.MissingStatus {
 	byName := map[string]node.MissingStatus{}
 	for _, s := range statuses {
 		for _, m := range s.Missing {
+			m.MayBeNewer = m.MayBeNewer || byName[m.Name].MayBeNewer // A node that has joined since the restart does not know that.
 			byName[m.Name] = m
 		}
 	}
