@@ -26,6 +26,7 @@ const atomicLoginsMax = 1024
 const (
 	errTooManyLogins protocol.Error = "ERR too many logins: the limit is 1024 keys that get a user in one script or watched transaction; nothing was changed"
 	errEnded         protocol.Error = "ENDED the session was logged out"
+	errWithdrawn     protocol.Error = "ENDED a login under this key has failed, which ended the session: log in with a new session id"
 	errSeveralLogins protocol.Error = "ERR a limit: rule allows a script or transaction to give each user only one new key; nothing was changed"
 )
 
@@ -37,7 +38,7 @@ type login struct {
 
 func (s *Space) loginOf(f *Found, user string) login {
 	s.advisor.NoteLogin(f.Name.App, f.Name.Database, f.Name.Key)
-	l := sessions.Login{ID: f.Name.Session(f.Generation).ID, Limit: s.rules.LimitOf(f.Name.Key)}
+	l := sessions.Login{ID: f.Name.Session(f.Generation).ID, Limit: s.rules.LimitOf(f.Name.Key), IsWrite: true}
 	return login{l, s.User(f.Name.App, s.SiteOf(f.Name), user)}
 }
 

@@ -39,6 +39,10 @@ func (s *Space) isRevocation(n Name, tombstone *replica.Session) bool {
 
 func (f *Found) isRevoked() bool { return f.reason != replica.ReasonUnknown }
 
+// isWithdrawn reports whether the key was revoked only because its login failed. Nobody has logged out, and the client may be repeating
+// that login, so a stale write gets errWithdrawn instead of being dropped silently.
+func (f *Found) isWithdrawn() bool { return f.reason == model.ReasonWithdrawn }
+
 // isBlocked reports whether the user of a revoked key may not log in.
 func (k *keyUse) isBlocked(ctx context.Context) (bool, error) {
 	return sessions.IsBlockedID(ctx, k.space.store, k.Name.Session(k.ended))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -58,6 +59,8 @@ func describeEnd(v *replica.Session, isRedisKey bool) string {
 		return text + " ('sessnode destroy' or 'sessnode logout')"
 	case v.Reason == replica.ReasonRevoked:
 		return text + " (the application logged this user or device out, or the user's logins were blocked)"
+	case v.Reason == model.ReasonWithdrawn:
+		return text + " (its login could not be confirmed, and the application got an error)"
 	case v.Reason == replica.ReasonLimit:
 		return text + " (the user had as many sessions as the application allows)"
 	case v.Reason == replica.ReasonNewID:

@@ -1,0 +1,59 @@
+package redis
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+
+	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// unconfirmingStore fails the second load of a user's record, with which the first login is confirmed.
+type unconfirmingStore struct {
+	*clienttest.Store
+	loads atomic.Int64
+}
+
+func (s *unconfirmingStore) Load(ctx context.Context, l *replica.Load) (replica.Result, error) {
+	if model.IsUserID(l.Key.ID) && s.loads.Add(1) == 2 {
+		return replica.Result{Status: replica.StatusUnavailable}, replica.ErrUnavailable
+	}
+	return s.Store.Load(ctx, l)
+}
+
+func TestRepeatedLoginIsStoredOrRefused(t *testing.T) {
+	const (
+		repeated = `
+			SET k ANN → ERR outcome unknown…
+			SET k ANN → ENDED a login under this key has failed…
+			b: SET k ANN → ENDED…
+			EVAL redis.call('SET',KEYS[1],ARGV[1]);redis.call('SET',KEYS[2],1) 2 k other ANN → ENDED…
+			GET other → nil
+			SESSION.DEVICES ann → []
+			GET k → nil`
+		staysClosed = `
+			SET k ANN → ENDED…`
+		reopens = `
+			SET k ANN → OK
+			GET k → ANN
+			SESSION.LOGOUT ann → 1
+			SET k ANN → OK
+			GET k → nil`
+	)
+	store := func() Store { return &unconfirmingStore{Store: clienttest.NewStore()} }
+	for kind, afterRead := range map[string]string{"final": staysClosed, "new-ids": staysClosed, "same-id": reopens, "pooled": reopens, "off": reopens} {
+		t.Run(kind, func(t *testing.T) { playUsersWith(t, "user:u=k*, "+kind+"=k*", store, repeated+afterRead) })
+	}
+}
+
+func TestUnconfirmedLoginIsReportedAsRevoked(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		c := serve(Config{Store: &unconfirmingStore{Store: clienttest.NewStore()}, Rules: testRules(t)}).dial(t)
+		c.createGroup("g")
+		c.do("SET", "sess:u1", `{"u":"ann"}`)
+		c.readEntries("g", "a NOACK BLOCK 1000", ">").want(t, "kind", "created")
+		c.readEntries("g", "a NOACK BLOCK 1000", ">").want(t, "kind reason", "destroyed/revoked")
+	})
+}
