@@ -184,7 +184,7 @@ func setClientInfo(c *conn, r *request) {
 	replyOKUnless(&r.Reply, refusal)
 }
 
-// bufferFields are the sizes of Redis's buffers, which have no counterpart here. valkey-py and redis-py fail if one is missing.
+// bufferFields are the sizes of Redis's buffers, which have no counterpart here. valkey-py raises an error without them.
 const bufferFields = "qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0"
 
 func clientInfo(c *conn, r *request) {

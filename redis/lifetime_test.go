@@ -278,6 +278,28 @@ func TestImportedSessionCountsFromItsImport(t *testing.T) {
 	dial(t, serveTest(t, Config{Store: store, Rules: testRules(t)})).transcript("EXISTS sess:aged1 sess:aged2 sess:uaged → 3")
 }
 
+func TestRecordedStartDoesNotShowInAnImportedKey(t *testing.T) {
+	addr := servers.StartRedis(t).Addr
+	redis := dial(t, addr)
+	redis.transcript("HSET cart apples 1 → 1\nSET counter 1 → OK\nSET token a → OK")
+	source, err := DialSource(t.Context(), "redis://"+addr, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer source.Close()
+	s, imported := serveAndDial(t, Config{})
+	if err := s.TakeOver(t.Context(), source, "", func(key TakenOver) error { return key.Err }); err != nil {
+		t.Fatal(err)
+	}
+	const commands = "HLEN cart,HGETALL cart,HDEL cart apples,EXISTS cart,INCR counter,RENAME counter sum,GETDEL token,KEYS *,DBSIZE,SADD cart a"
+	for command := range strings.SplitSeq(commands, ",") {
+		words := strings.Fields(command)
+		if got, want := imported.do(words...), redis.do(words...); got != want {
+			t.Errorf("%s: got %s, want %s", command, got, want)
+		}
+	}
+}
+
 func TestLifetimeRuleThatMatchesNoSessionIsReported(t *testing.T) {
 	for _, c := range []struct {
 		rules, libraries string

@@ -57,8 +57,8 @@ func (s *Space) FindCurrent(ctx context.Context, n Name) (Current, error) {
 	switch {
 	case f.Owner().User != "":
 	case rule == nil:
-		current.Doubt = "no rule says where this key has its user: add -redis-rules 'user:PATH=PATTERN' with a pattern that matches your " +
-			"session ids, or send SESSION.LOGIN at each login"
+		current.Doubt = "no rule says where this key has its user: name your library in -redis-sessions, add -redis-rules " +
+			"'user:PATH=PATTERN' with a pattern that matches your session ids, or send SESSION.LOGIN at each login"
 	case !rule.IsAnonymous(s.ValueOf(&f, time.Now())):
 		current.Doubt = fmt.Sprintf("no string or number was found at %[1]s in its value: save the session first; if the user is elsewhere or "+
 			"is an object, add a rule such as -redis-rules 'user:%[1]s.id=PATTERN'; if the value is compressed or encrypted, send SESSION.LOGIN "+

@@ -18,8 +18,6 @@ var ErrNoRules = errors.New("the nodes are too old for -redis-rules cluster: upg
 // Rules asks all members for their rules for Redis keys. While the members differ, it takes the rules that most of them have. Members
 // without any count only if no member has some.
 func Rules(ctx context.Context, c *client.Client) (rules flagvalue.RedisRules, err error) {
-	ctx, cancel := context.WithTimeout(ctx, PollTimeout)
-	defer cancel()
 	answers := AskAll[rulereport.Settings](ctx, c, rulereport.SettingsCommand, "")
 	all := Values(answers)
 	if len(all) == 0 {
