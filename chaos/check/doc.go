@@ -1,5 +1,5 @@
 // Package check checks the history of a chaos run (package chaos/history) against sessnode's guarantees. It knows operations, faults,
-// partitions and the names of slots, but no claims or leases.
+// partitions and the names of slots, but no claims or leases. CONTRACT.md lists what the checkers may excuse.
 //
 // A [Judge] reads one history. Each of its methods is one checker and returns one [Verdict]:
 //

@@ -16,7 +16,7 @@
 //	+a line that is added
 //
 // "---" names a file and begins an edit. The lines that stay or are removed must be in the file exactly once. Each line "Lab" is a fault
-// of a schedule, see docs/reference/chaos-faults.md; a mutant with such lines can also run in the lab. A line "Trial" names a test that
+// of a schedule, see sessnode chaos run -h; a mutant with such lines can also run in the lab. A line "Trial" names a test that
 // uses the replay's simulation, for a rule whose absence a thousand seeds may not show. With a line "Package", the test is in that
 // package, and the replay does not run. A line "Seed" names the seed that the replay tries first, which only saves time: copy it from the
 // table of results.

@@ -1,6 +1,7 @@
 package startpages_test
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,8 +16,11 @@ func TestTranscriptOfTheREADME(t *testing.T) {
 		t.Skip("run make start-pages-test")
 	}
 	p := newProject(t, filepath.Join(checkout, "README.md"))
-	site, err := filepath.Abs(filepath.Join(checkout, "examples/redis/express"))
+	root, err := filepath.Abs(checkout)
 	must(t, err)
+	p.env = append(p.env, "CHECKOUT="+root)
+	p.run(`(cd "$CHECKOUT" && git ls-files examples | tar -c -T -) | tar -x`) // As in a fresh clone, no npm package is installed.
+	must(t, os.Symlink(*bin, filepath.Join(p.dir, "bin")))
 	p.env = append(p.env, "PORT="+p.webPort, "REDIS_URL=redis://"+p.redisAddr)
 	var got, want []string
 	for _, line := range lines(p.take("sessnode", "console")) {
@@ -25,11 +29,13 @@ func TestTranscriptOfTheREADME(t *testing.T) {
 		case line == "" || strings.HasPrefix(line, "#"):
 			continue
 		case !isCommand:
-		case strings.HasPrefix(command, "sessnode serve"):
+		case slices.Contains(builtByMake, command):
+			got = append(got, line)
+		case strings.HasPrefix(command, "bin/sessnode serve"):
 			p.serveNode(strings.TrimSuffix(command, "&"))
 			got = append(got, line)
 		case strings.HasSuffix(command, "&"):
-			p.serve("env -C " + site + " " + strings.TrimSuffix(command, "&"))
+			p.serve(strings.TrimSuffix(command, "&"))
 			got = append(got, line)
 		default:
 			output := strings.FieldsFunc(p.run(command), func(r rune) bool { return r == '\n' })

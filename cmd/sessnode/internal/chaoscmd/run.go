@@ -67,11 +67,26 @@ A schedule has one fault per line: start, kind, nodes, duration.
   5s kill primary 4s                            12s cut node-1,node-2,client-1/node-3,client-2 8s
   20s pause node-1 3s                           30s loss * 10s share=20%
   25s isolate node-2 5s                         45s delay node-3 5s by=40ms jitter=20ms
-Kinds: kill pause restart rolling cut isolate one-way ring bridge flap pull loss delay duplicate reorder skew join
-stop-reading; clock-jump blocked-log closed-log few-files overlapping-pauses;
-blackout powercut full-disk readonly-disk hung-disk slow-disk torn-disk old-disk gone-disk damaged-disk,
-which are generated only with -disks; disaster away-archive, only with -archive; damaged-archive, never. Generated
-faults are printed in this format.
+Generated faults are printed in this format. The kinds, with their targets, are:
+  kill, pause, restart NODE      SIGKILL, SIGSTOP or a graceful stop; the node returns at the end
+  rolling *                      restart each node in turn, each down for the duration
+  join NODE                      one of the next two nodes joins, and later leaves
+  cut, one-way, flap SIDE/SIDE   drop packets in both directions, from the first side, or every other half second
+  isolate, pull NODE             cut it off together with one client, or unplug its cable
+  ring *, bridge NODE            each node reaches only its neighbours, or only this one reaches both halves
+  loss, duplicate, reorder HOST  affect share=N% of the packets of a node, a client or *, at most 30
+  delay HOST                     delay them by=DURATION plus up to jitter=DURATION, each at most 1 s
+  skew, clock-jump NODE          shift its clock by off=DURATION; skew also takes rate=FACTOR
+  stop-reading *                 an extra client sends requests and reads no reply
+  blocked-log, closed-log NODE   its log is a full pipe, or one without a reader
+  few-files NODE                 it may open 256 files, and gets 512 idle Redis connections
+  overlapping-pauses NODE        pause it for the first half, and all others for the second
+During a partition, with=kill:NODE, with=pause:NODE or with=restart:NODE adds a second fault.
+
+'sessnode chaos -h' describes blackout powercut full-disk readonly-disk hung-disk slow-disk torn-disk old-disk gone-disk
+and damaged-disk, which are generated only with -disks. All but blackout and damaged-disk need Linux, root and mkfs.ext4.
+Only with -archive are disaster and away-archive generated; give the latter 15 s or more. The kind damaged-archive, a
+disaster with one flipped bit, is never generated.
 
 Also never generated are mtu (size=1280 icmp=yes), egress-drop (share=5%), no-route and rebind. If a schedule has only
 these and reorder, no request may fail and no slot may fail over.
