@@ -39,7 +39,10 @@ const (
 // Subscribe joins a consumer group, which it creates if need be, and calls handle for session events until [Subscription.Close]. Each
 // event goes to one of the group's consumers, at least once. If handle returns an error, panics or exceeds GroupConfig.Timeout, the group
 // gets the event again. Calls run in parallel, but an event waits until the earlier ones of its session have been handled.
-// docs/reference/events.md in the repository has the exact behaviour.
+// After an error or a panic, the delay doubles from half a second up to a minute. See docs/guide/events.md in the repository.
+//
+// A login that is repeated, or that moves its session to a place in another slot, causes two [EventRenewed]. Such a move can also cause an
+// [EventExpired], if the session is at its size limit or the move's last commit fails.
 //
 // Subscribe returns when the group is registered in every slot, so it gets the events of all that happens afterwards. It waits, and logs
 // why, while a slot has no primary or a member's release has no events. ctx limits only this wait. After an error handle was never

@@ -24,7 +24,7 @@ const frameworkProject = `<project><modelVersion>4.0.0</modelVersion><groupId>ap
 <version>%s</version><type>pom</type><scope>import</scope></dependency></dependencies></dependencyManagement>
 <dependencies>%s</dependencies></project>`
 
-// TestFrameworks runs the frameworks that docs/guide/java.md lists, each on two servers.
+// TestFrameworks runs frameworks that docs/guide/tomcat.md lists, each on two servers.
 func TestFrameworks(t *testing.T) {
 	needAll(t)
 	t.Run("spring-war", func(t *testing.T) {

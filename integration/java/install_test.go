@@ -14,7 +14,7 @@ import (
 // guideVersion is the version in the guide's dependencies: that of a build from a checkout.
 const guideVersion = "0-SNAPSHOT"
 
-// TestProjectsOutside follows docs/guide/java.md on a machine where Maven has never run: it installs the jars, and builds and runs the
+// TestProjectsOutside follows docs/guide/java-client.md on a machine where Maven has never run: it installs the jars, and builds and runs the
 // examples as projects of their own, with the dependencies that the guide shows.
 func TestProjectsOutside(t *testing.T) {
 	needAll(t)

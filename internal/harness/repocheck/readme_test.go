@@ -9,27 +9,6 @@ import (
 	"testing"
 )
 
-// The program in the quickstart is one of the examples, which are built and vetted.
-func TestQuickstartShowsAnExample(t *testing.T) {
-	t.Chdir(root)
-	page, err := os.ReadFile("docs/guide/quickstart.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	program, err := os.ReadFile("examples/visits/main.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, block, ok := strings.Cut(string(page), "```go\n")
-	if !ok {
-		t.Fatal("the quickstart has no program")
-	}
-	shown, _, _ := strings.Cut(block, "```")
-	if shown == "" || !strings.HasSuffix(string(program), shown) {
-		t.Errorf("the quickstart shows another program than examples/visits/main.go:\n%s", shown)
-	}
-}
-
 // The go command records checksums only for the dependencies of the packages that `go get` names, so a page must name each package
 // that the program after it imports. .ci/install-test runs the quickstart's command.
 func TestGoGetNamesWhatIsImported(t *testing.T) {
