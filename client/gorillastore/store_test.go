@@ -473,6 +473,36 @@ func TestFlashAfterOwnLogoutBeginsASession(t *testing.T) {
 	g.holds()
 }
 
+// A handler ends the session before a login. Saving the new user without the value that has stayed the same would skip the second factor.
+func TestLoginAfterOwnLogoutIsSavedWholeOrFails(t *testing.T) {
+	for name, test := range map[string]struct {
+		beforeLogout func(*sessions.Session)
+		wantErr      error
+		want         []any
+	}{
+		"values left":    {func(*sessions.Session) {}, replica.ErrDestroyed, nil},
+		"values cleared": {func(s *sessions.Session) { clear(s.Values) }, nil, []any{"user", "bob", "needsCode", true}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newRig(t)
+			g.put("user", "ann", "needsCode", true)
+			q := g.begin()
+			test.beforeLogout(q.s)
+			q.s.Options.MaxAge = -1
+			if err := q.save(); err != nil {
+				t.Fatal(err)
+			}
+			q.s.Options.MaxAge = 60
+			q.s.Values["user"] = "bob"
+			q.s.Values["needsCode"] = true
+			if err := q.save(); !errors.Is(err, test.wantErr) {
+				t.Errorf("save = %v, want %v", err, test.wantErr)
+			}
+			g.holds(test.want...)
+		})
+	}
+}
+
 func TestDisconnectDoesNotStopSave(t *testing.T) {
 	g := newRig(t)
 	q := g.begin()
