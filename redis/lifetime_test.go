@@ -278,6 +278,28 @@ func TestImportedSessionCountsFromItsImport(t *testing.T) {
 	dial(t, serveTest(t, Config{Store: store, Rules: testRules(t)})).transcript("EXISTS sess:aged1 sess:aged2 sess:uaged → 3")
 }
 
+func TestImportedSessionKeepsItsStartUntilALifetimeRuleIsAdded(t *testing.T) {
+	addr, store := servers.StartRedis(t).Addr, clienttest.NewStore()
+	dial(t, addr).transcript("MSET sess:aged1 v sess:aged2 v sess:aged3 v sess:uaged {} → OK")
+	source, err := DialSource(t.Context(), "redis://"+addr, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer source.Close()
+	withoutLifetime, err := ParseRules("user:u=sess:u*")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, before := serveAndDial(t, Config{Store: store, Rules: withoutLifetime})
+	if err := s.TakeOver(t.Context(), source, "", func(key TakenOver) error { return key.Err }); err != nil {
+		t.Fatal(err)
+	}
+	before.transcript("SET sess:aged1 w → OK\nMSET sess:aged2 w other w → OK\nSET sess:uaged {\"u\":\"ann\"} → OK")
+	before.do("SESSION.LOGIN", "sess:aged3", "bob")
+	after := dial(t, serveTest(t, Config{Store: store, Rules: testRules(t)}))
+	after.transcript("EXISTS sess:aged1 → 1\nEXISTS sess:aged2 → 1\nEXISTS sess:aged3 → 1\nEXISTS sess:uaged → 1\nSESSION.LOGOUT bob → 1")
+}
+
 func TestRecordedStartDoesNotShowInAnImportedKey(t *testing.T) {
 	addr := servers.StartRedis(t).Addr
 	redis := dial(t, addr)

@@ -60,7 +60,8 @@ func (r Set) OwnerAfter(key string, v *datatype.Value) (after Owner, isSet bool)
 	if v.Written {
 		whole = r.WithLabel(whole, key, v)
 	}
-	if r.LifetimeOf(key) > 0 {
+	losesStart := whole.Identity == "" && hasLateStart(v)
+	if r.LifetimeOf(key) > 0 || losesStart {
 		whole = whole.withStart(v)
 	}
 	return whole, isSet || whole != after
