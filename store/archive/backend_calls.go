@@ -11,6 +11,8 @@ import (
 // callTimeout bounds each call to the backend.
 const callTimeout = 20 * time.Second
 
+var errNoAnswer = fmt.Errorf("no answer within %v", callTimeout)
+
 // calls serializes the calls of several goroutines to a backend, and gives each a timeout.
 type calls struct {
 	backend Place
@@ -32,7 +34,7 @@ func (c calls) do(ctx context.Context, f func(ctx context.Context) error) error 
 	defer cancel()
 	err := c.guard.run(limited, c.backend, f)
 	if err != nil && ctx.Err() == nil && limited.Err() != nil {
-		return fmt.Errorf("no answer within %v", callTimeout)
+		return errNoAnswer
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package archive
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -38,7 +39,7 @@ func (l *Log) inspect(ctx context.Context) (site.Finding, error) {
 		return site.Finding{}, errStillRunning(running)
 	}
 	if err := l.tryWriting(ctx, cluster); err != nil {
-		return site.Finding{}, fmt.Errorf("the archive is read-only or full: %w", err)
+		return site.Finding{}, errUnwritable(err)
 	}
 	opening := latestTakeover(logs)
 	logs = where(withoutSuperseded(logs), (*entry).hasSessions)
@@ -138,6 +139,14 @@ func checkAllUsable(logs []*entry) error {
 }
 
 func errUnreachable(err error) error { return fmt.Errorf("the archive is unreachable: %w", err) }
+
+func errUnwritable(err error) error {
+	if errors.Is(err, errNoAnswer) {
+		return fmt.Errorf("the archive can be read, but a write gets %w: if it is a PostgreSQL server that has lost its synchronous "+
+			"replica, clear synchronous_standby_names", err)
+	}
+	return fmt.Errorf("the archive is read-only or full: %w", err)
+}
 
 func errStillRunning(logs []*entry) error {
 	return fmt.Errorf("the archive shows that the cluster is still running, with %s: stop that site, or name its nodes with -join",

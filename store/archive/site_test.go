@@ -35,10 +35,10 @@ type twoSites struct {
 	archive                    *archivemodel.Shared
 }
 
-// replicaPlace is an archive that can be read-only, or damaged.
+// replicaPlace is an archive that can be read-only or damaged, or can leave writes unanswered.
 type replicaPlace struct {
 	*archivetest.Memory
-	isReadOnly, isDamaged atomic.Bool
+	isReadOnly, isDamaged, isStuck atomic.Bool
 }
 
 func (r *replicaPlace) Read(ctx context.Context, log, file string, offset int64) ([]byte, error) {
@@ -48,6 +48,10 @@ func (r *replicaPlace) Read(ctx context.Context, log, file string, offset int64)
 func (r *replicaPlace) Use(ctx context.Context, log string) ([]archive.File, error) {
 	if r.isReadOnly.Load() {
 		return nil, syscall.EROFS
+	}
+	if r.isStuck.Load() {
+		<-ctx.Done()
+		return nil, ctx.Err()
 	}
 	return r.Memory.Use(ctx, log)
 }
@@ -247,6 +251,9 @@ func TestOpeningRefusesAndNamesTheCause(t *testing.T) {
 		s.backend.isReadOnly.Store(true)
 		s.refuses(s.west, false, "read-only")
 		s.backend.isReadOnly.Store(false)
+		s.backend.isStuck.Store(true)
+		s.refuses(s.west, false, "synchronous_standby_names")
+		s.backend.isStuck.Store(false)
 		s.backend.isDamaged.Store(true) // Only the restore finds that.
 		s.refuses(s.west, false, "cannot be used")
 		s.backend.isDamaged.Store(false)
