@@ -196,3 +196,12 @@ test("a zero that lacks members is unknown", async () => {
   await page.locator("#tiles .card").first().getByText("unknown").waitFor();
   assert.doesNotMatch(await page.locator("main").innerText(), /at least 0|in 0 applications|There are no sessions/);
 });
+
+test("the archive of a member that waits is not called up to date", async () => {
+  const store = { used_bytes: 1, free_bytes: 4e10, archive: { lag_seconds: 0 } };
+  send({ members: [true, false].map((ready) => ({ ...cluster.members[0], name: ready ? "serving" : "waiting", ready, store })) });
+  await page.locator("#members").getByText("up to date").first().waitFor();
+  assert.deepEqual(await page.locator("#members tbody td:nth-of-type(4)").allTextContents(), ["up to date", "unknown"]);
+  const tile = page.locator("#tiles .card", { has: page.getByText("Archive", { exact: true }) });
+  assert.deepEqual(await tile.locator("dd").allTextContents(), ["unknown", "on waiting"]);
+});

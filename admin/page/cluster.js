@@ -96,6 +96,8 @@ function archiveProblem(archive) {
   return archive.lag_seconds > archiveLagMaxSeconds ? `${duration(archive.lag_seconds)} behind` : "";
 }
 
+// A member that waits for its cluster reports no lag, whatever the archive lacks.
+const hasUnknownLag = (m) => !m.ready && !m.store.archive.lag_seconds;
 const archiveLag = (archive) => (archive.lag_seconds >= 1 ? `${duration(archive.lag_seconds)} behind` : "up to date");
 const linkFigures = (roundTripMS, loss) => `${rounded(roundTripMS)}\u00a0ms, ${rounded(100 * loss)}\u00a0%\u00a0loss`;
 
@@ -123,6 +125,8 @@ const tiles = {
     const failing = all.filter((m) => archiveProblem(m.store.archive));
     if (all.length === 0) return [quiet("none"), gap];
     if (failing.length > 0) return [mark("bad", archiveProblem(failing[0].store.archive)), `on ${namesOf(failing)}`, gap];
+    const waiting = all.filter(hasUnknownLag);
+    if (waiting.length > 0) return [quiet("unknown"), `on ${namesOf(waiting)}`, gap];
     return [duration(Math.max(...all.map((m) => m.store.archive.lag_seconds))), `behind, at worst of ${count(all.length, "member")}`, gap];
   },
   "Redis clients"(c) {
@@ -168,7 +172,7 @@ function figures(c, m) {
   const store = m.store, archive = store?.archive;
   const redis = m.redis && warnIf(redisUsed(m) >= fullFrom, `${integer(m.redis.clients)} of ${integer(m.redis.clients_limit)}`);
   return [
-    memoryCell(m), store ? diskCell(store) : "–", archive ? archiveCell(archive) : "–",
+    memoryCell(m), store ? diskCell(store) : "–", archive ? archiveCell(m) : "–",
     m.older ? quiet("unknown") : redis ?? "–", m.older ? quiet("unknown") : linksCell(c, m.links),
   ];
 }
@@ -185,7 +189,11 @@ function diskCell(store) {
   return diskProblem(store) ? mark("bad", `${diskProblem(store)}, ${free}`) : `${bytes(store.used_bytes)} used, ${free}`;
 }
 
-const archiveCell = (archive) => (archiveProblem(archive) ? mark("bad", archiveProblem(archive)) : archiveLag(archive));
+function archiveCell(m) {
+  const problem = archiveProblem(m.store.archive);
+  if (problem) return mark("bad", problem);
+  return hasUnknownLag(m) ? quiet("unknown") : archiveLag(m.store.archive);
+}
 
 function linksCell(c, links) {
   if (links.faulty.length > 0) return mark("bad", `faulty to ${listOf(links.faulty)}`);
