@@ -213,14 +213,14 @@ func TestDashboard(t *testing.T) {
 	}
 }
 
-// All metrics that the operations pages and the reference of metrics name exist.
+// All metrics that the operations pages name exist.
 func TestGuideNamesMetrics(t *testing.T) {
 	known := exported(t)
 	pages, err := filepath.Glob("../docs/operations/*.md")
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("no pages: %v", err)
 	}
-	for _, page := range append(pages, "../docs/reference/metrics.md") {
+	for _, page := range pages {
 		if strings.Contains(filepath.Base(page), "redis") {
 			continue // these also name metrics of the proxy, and INFO fields with the same prefix
 		}

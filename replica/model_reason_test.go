@@ -63,7 +63,7 @@ func TestReasonsSurviveAFailover(t *testing.T) {
 	}
 }
 
-// The periods that docs/reference/commands.md states.
+// The periods that docs/operations/sessions.md states.
 func TestHowLongAReasonIsKnown(t *testing.T) {
 	r := newRig(t, 0, nil)
 	r.must(&Commit{Key: key("lifetime"), Create: true, Lifetime: time.Minute})

@@ -39,7 +39,7 @@ all nodes loses at most the last second. See docs/operations/persistence.md.
 Archive: with -archive, the node also copies its sessions, encrypted, to PostgreSQL or a shared directory every ten
 seconds. Requests do not wait for that. Nodes that start with empty disks restore the cluster from the archive, whatever
 their number and names. A node that stops before the archive is up to date exits with an error. 'sessnode archive list'
-shows the contents. See docs/operations/archive.md.
+shows the contents. See docs/operations/persistence.md.
 
 Standby: with -has-standby, the nodes never start their cluster by themselves. They join the site that serves, or wait
 for 'sessnode open'. See docs/operations/sites.md.

@@ -11,31 +11,26 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var update = flag.Bool("update", false, "write the table of warnings into the manual")
+var update = flag.Bool("update", false, "rewrite the list of warnings")
 
 const (
-	root          = "../../"
-	referencePage = "docs/reference/warnings.md"
+	root = "../../"
+	// listFile has the id and the fixed words of each warning. tools/compat compares it with those of the releases.
+	listFile = "internal/warning/testdata/warnings.txt"
 )
 
-// table matches the generated part of referencePage.
-var table = regexp.MustCompile(`(?m)^\| Id \|.*\n(\|.*\n)*`)
-
-func TestReferenceListsEveryWarning(t *testing.T) {
-	want := "| Id | Text | Runbook |\n|---|---|---|\n"
+func TestListHasEveryWarning(t *testing.T) {
+	want := ""
 	for _, k := range kinds {
-		text := strings.Join(k.fixed, "…")
-		want += fmt.Sprintf("| `%s` | `%s` | [%s](../operations/runbooks.md#%s) |\n", k.id, text, k.runbook, k.anchor())
+		want += fmt.Sprintf("| `%s` | `%s` |\n", k.id, strings.Join(k.fixed, "…"))
 	}
-	page := read(t, referencePage)
 	if *update {
-		page = table.ReplaceAllLiteralString(page, want)
-		if err := os.WriteFile(root+referencePage, []byte(page), 0o644); err != nil {
+		if err := os.WriteFile(root+listFile, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if diff := cmp.Diff(want, table.FindString(page)); diff != "" {
-		t.Errorf("%s is stale: run 'go test ./internal/warning -update' (-want +got):\n%s", referencePage, diff)
+	if diff := cmp.Diff(want, read(t, listFile)); diff != "" {
+		t.Errorf("%s is stale: run 'go test ./internal/warning -update' (-want +got):\n%s", listFile, diff)
 	}
 }
 

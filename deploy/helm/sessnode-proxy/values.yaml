@@ -1,4 +1,5 @@
 # Your chart sets these under "sessnode-proxy". docs/guide/redis.md explains the proxy.
+# The dependency may have the condition sessnode-proxy.enabled, but no alias.
 
 image:
   registry: "" # This replaces the registry in repository. global.imageRegistry takes precedence.

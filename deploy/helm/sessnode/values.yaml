@@ -1,5 +1,6 @@
-# docs/reference/helm.md helps to find a value. A value that ends in "secret" or "Secret" names a Secret in the release's namespace, which
-# you create. The chart generates none, so every rendering is the same and no upgrade changes a key.
+# docs/operations/kubernetes.md has the procedures. A value that ends in "secret" or "Secret" names a Secret in the release's namespace,
+# which you create. The chart generates none, so every rendering is the same and no upgrade changes a key.
+# If this is a subchart, pass --render-subchart-notes to see its warnings. A second alias of it needs a nameOverride.
 
 # The chart reads these global values, which it shares with a parent chart:
 #   imageRegistry or image.registry, imagePullSecrets or image.pullSecretNames, image.pullPolicy, labels,
@@ -24,6 +25,7 @@ expect: 3
 
 # The container's requests and limits, such as {limits: {cpu: 2, memory: 8Gi}}. Sessions may take 40 % of the memory limit.
 # There is no CPU limit by default, because a pod that is throttled for half a second causes a failover.
+# Under a ResourceQuota or a LimitRange, set a generous one.
 resources: {}
 # The memory request and limit, unless resources has them.
 memory: 4Gi
@@ -73,7 +75,7 @@ hasStandby: false
 # At most one of these.
 archive:
   directory:
-    claim: "" # a PersistentVolumeClaim with ReadWriteMany
+    claim: "" # a PersistentVolumeClaim with ReadWriteMany, which user 7946 can write
   postgres:
     url: "" # without a password, such as postgres://sessnode@db/sessions?sslmode=verify-full
     passwordSecret: ""
@@ -107,7 +109,7 @@ networkPolicy:
   monitoring: [] # These may reach port 7947, which needs a token. The default is all pods of all namespaces.
   sites: [] # These are the nodes and clients of other sites, such as [{ipBlock: {cidr: 10.2.0.0/16}}]. Port 7946 opens in both directions.
   extraIngress: []
-  extraEgress: []
+  extraEgress: [] # In a service mesh, add its control plane.
 
 podDisruptionBudget:
   enabled: true
@@ -132,6 +134,7 @@ podLabels: {}
 podAnnotations: {}
 
 # Variables by name, such as {GOMAXPROCS: 2}. Of the chart's own variables, only GOMEMLIMIT may be replaced.
+# Its default is 90 % of the memory limit.
 env: {}
 # These lists are appended to those of the node's container or pod, and have the same format.
 extraEnv: []
@@ -144,6 +147,7 @@ extraContainers: []
 # This is merged into the container's context, which has a read-only root, no capabilities and no privilege escalation.
 securityContext: {}
 # On OpenShift, the id 7946 is left out, so that the pod gets the user and group of its namespace.
+# 'helm template' needs --api-versions security.openshift.io/v1 for that. The defaults comply with the restricted Pod Security level.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 7946
