@@ -322,14 +322,17 @@ func (t *job) put(ctx context.Context, e entry, result *Result) error {
 	}
 	hasOwnTTL := f.Session != nil && t.stamp.Less(f.Session.Settings.Stamp)
 	result.Shortened = !hasOwnTTL && e.until > t.to.Keys.Now().Add(t.to.LifetimeMax()).UnixMilli()
-	if f.Session != nil {
-		isPrincipal := func(a *replica.Attr) bool { return a.Name == replica.AttrPrincipal }
-		if i := slices.IndexFunc(f.Session.Attrs, isPrincipal); i >= 0 && t.stamp.Less(f.Session.Attrs[i].Stamp) {
-			user = f.Session.Attrs[i].Value // it was written here, and wins
-		}
+	if t.hasOwnUser(f.Session) {
+		user, _ = f.Session.Get(model.AttrPrincipal)
 	}
 	result.NoUser = len(user) == 0
 	return err
+}
+
+// hasOwnUser reports whether the user of a session, which may be nil, was written or removed here. That wins over the import.
+func (t *job) hasOwnUser(s *replica.Session) bool {
+	isLaterUser := func(a *replica.Attr) bool { return a.Name == model.AttrPrincipal && t.stamp.Less(a.Stamp) }
+	return s != nil && slices.ContainsFunc(s.Attrs, isLaterUser)
 }
 
 // userOf returns the user of an entry. Without a user rule, a session whose value is unchanged keeps the user that it has.
@@ -343,9 +346,8 @@ func (t *job) userOf(f *keyspace.Found, e *entry) []byte {
 		return user
 	}
 	user, has := f.Session.Get(replica.AttrPrincipal)
-	changesValue := func(c replica.Change) bool {
-		return c.Name != model.AttrPrincipal && c.Name != model.AttrRedisKey && c.Name != model.AttrDevice
-	}
+	besideValue := []string{model.AttrPrincipal, model.AttrRedisKey, model.AttrDevice, model.AttrLabel, model.AttrShownUser}
+	changesValue := func(c replica.Change) bool { return !slices.Contains(besideValue, c.Name) }
 	if !has || slices.ContainsFunc(differing(e.value.Changes(false), f.Session), changesValue) {
 		return nil
 	}
@@ -371,6 +373,9 @@ func (t *job) version(f *keyspace.Found, e entry, user []byte, overflow bool) *r
 	owner := f.Owner()
 	if len(user) == 0 || owner.User != string(user) {
 		owner = rules.Owner{User: string(user)}
+	}
+	if !t.hasOwnUser(f.Session) {
+		owner = t.to.Rules.WithLabel(owner, e.key, &e.value)
 	}
 	if t.recordsStart(f, &e) {
 		owner.Identity = t.identityOf(f, owner.User)
