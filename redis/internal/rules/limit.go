@@ -19,7 +19,11 @@ type limitRule struct {
 
 func parseLimitRule(text string) (*limitRule, error) {
 	kind, pattern, _ := strings.Cut(text, "=")
-	l := &limitRule{Rule: Rule{Kind: strings.ToLower(strings.TrimSpace(kind)), Pattern: strings.TrimSpace(pattern)}}
+	words := strings.Split(strings.ToLower(kind), ":")
+	for i, word := range words {
+		words[i] = strings.TrimSpace(word)
+	}
+	l := &limitRule{Rule: Rule{Kind: strings.Join(words, ":"), Pattern: strings.TrimSpace(pattern)}}
 	number, refuse := strings.CutSuffix(strings.TrimPrefix(l.Kind, limitRulePrefix), ":refuse")
 	count, err := strconv.Atoi(number)
 	if err != nil || count < 1 || count > sessions.DevicesMax || l.Pattern == "" {

@@ -32,7 +32,7 @@ func durationIn(value flag.Value, item string) string {
 		return item
 	case *RedisRules:
 		kind, argument, _ := strings.Cut(name, ":")
-		if strings.EqualFold(kind, "lifetime") {
+		if strings.EqualFold(strings.TrimSpace(kind), "lifetime") {
 			return argument
 		}
 	case limits:
