@@ -87,7 +87,10 @@ func (s *Server) showRules() (stop func()) {
 	}); ok {
 		stops = append(stops, n.ReportRules(func() rulereport.Report {
 			libraries, otherKeys := s.advisor.Matches()
-			return rulereport.Report{App: s.conf.App, Settings: settings, Libraries: libraries, OtherKeys: otherKeys}
+			return rulereport.Report{
+				App: s.conf.App, Settings: settings, Libraries: libraries, OtherKeys: otherKeys,
+				OverwritingWrites: s.keys.Counts().OverwritingWrites,
+			}
 		}))
 	}
 	return func() {

@@ -77,8 +77,8 @@ func PrintStatusText(w io.Writer, document []byte, seen *ETA) error {
 	if s.Redis.UnmergedWrites > 0 {
 		fmt.Fprintf(w, "Redis writes that could not be merged: %d\n", s.Redis.UnmergedWrites)
 	}
-	if s.Redis.OverwritingWrites > 0 {
-		fmt.Fprintf(w, "Redis writes that replaced parallel changes of unnamed entries: %d\n", s.Redis.OverwritingWrites)
+	if s.RedisRules.OverwritingWrites > 0 {
+		fmt.Fprintf(w, "Redis writes that replaced parallel changes of unnamed entries: %d\n", s.RedisRules.OverwritingWrites)
 	}
 	printMoves(w, s, seen.Text(s.Progress, time.Now()))
 	if s.Admin != "" {
