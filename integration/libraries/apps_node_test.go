@@ -17,7 +17,7 @@ var nodeApplications = []*application{{
 	dir: "node", command: "node koa.js koa-generic-session",
 }, {
 	name: "hapi", title: "hapi 21 with yar 11, catbox-redis 7 and `maxCookieSize: 0`", library: "hapi",
-	dir: "node", command: "node hapi.js",
+	dir: "node", command: "node hapi.js", userPath: "item.user",
 	prefixed: func(prefix string) string { return "hapi=hapi-cache:" + prefix },
 }, {
 	name: "better-auth", title: "better-auth 1.7 with @better-auth/redis-storage and a delayed renewal", library: "better-auth",

@@ -20,7 +20,7 @@ var phpApplications = []*application{{
 	dir: "php/laravel", command: "../serve.sh index.php",
 }, {
 	name: "symfony", title: "Symfony 5.4", library: "symfony",
-	dir: "php/symfony", command: "../serve.sh index.php",
+	dir: "php/symfony", command: "../serve.sh index.php", userPath: "_sf2_attributes._security_main",
 }, {
 	name: "mediawiki", title: "MediaWiki 1.39", library: "mediawiki",
 	dir: "php/mediawiki", command: "./start.sh",

@@ -8,7 +8,7 @@ const (
 
 	python      = pythonPackages + "others/bin/python -B "
 	flaskPython = pythonPackages + "flask/bin/python -B "
-	djangoSite  = python + "-m gunicorn --bind 127.0.0.1:$PORT --threads 32 --graceful-timeout 1 --no-control-socket django_site:application"
+	djangoSite  = python + "-m gunicorn --bind 127.0.0.1:$PORT --threads 40 --graceful-timeout 1 --no-control-socket django_site:application"
 )
 
 var pythonApplications = []*application{{

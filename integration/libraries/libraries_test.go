@@ -16,6 +16,7 @@ import (
 
 var (
 	sessnode = flag.String("sessnode", "", "`file` of the command whose nodes keep the sessions; without it the libraries are not run")
+	released = flag.String("released", "", "`file` of the command of v0.6; with it, merging is also tested beside such nodes")
 	only     = flag.String("only", "", "`regexp` for the whole names of the applications to run")
 	rounds   = flag.Int("rounds", 4, "`number` of visitors who play each race at once")
 	update   = flag.Bool("update", false, "write the results into the manual")
@@ -35,6 +36,8 @@ var (
 //	              can save during a request, and removes that after the call. Each field may be empty.
 //	POST /forget  removes the user and leaves the rest of the session. /usual-logout takes its place if there is one.
 //
+// That page and /login then also call the backend, after they have read the session.
+//
 // The server listens on 127.0.0.1:$PORT and answers several requests at once. It finds Redis at $REDIS_URL, or at $REDIS_HOST and
 // $REDIS_PORT. If $PREFIX is not empty, it is the prefix of the keys. The server may write files into $DATA.
 type application struct {
@@ -46,6 +49,8 @@ type application struct {
 
 	// prefixed returns the value for -redis-sessions after the application has been given a prefix. Nil stands for NAME=PREFIX.
 	prefixed func(prefix string) string
+	// userPath leads to the user, if the library can merge and its row has no path. Empty stands for the entry "user".
+	userPath string
 	// isCache means that the application restores a missing key from its database, so that only its own logout ends a session.
 	isCache bool
 	// locks means that the library lets one request at a time use a session, so that there is nothing to merge.
@@ -86,6 +91,9 @@ func TestLibraries(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if *released != "" {
+		t.Run("stamps between releases", testStampsBetweenReleases)
+	}
 	ran := 0
 	for _, a := range applications {
 		if chosen.MatchString(a.name) {
@@ -99,6 +107,10 @@ func TestLibraries(t *testing.T) {
 }
 
 func (a *application) test(t *testing.T) {
+	// Most setups spend their time waiting. One in Java starts three JVMs at once, which would delay another's visitors past their maximum age.
+	if !slices.Contains(slices.Concat(javaApplications, webFluxApplications), a) {
+		t.Parallel()
+	}
 	var r results
 	var mergingOnRedis, merging *mergeResults
 	canMerge := a.row().Merging.Obstacle == ""
@@ -139,6 +151,9 @@ func (a *application) test(t *testing.T) {
 			t.Errorf("with -redis-sessions %s, a slow request undid a logout", setting)
 		}
 	})
+	if a.hasMergeRaces() {
+		a.testOtherMergeRules(t)
+	}
 	waiting.Wait()
 	if a.testDevices != nil {
 		t.Run("devices", func(t *testing.T) { a.testDevices(t, a) })

@@ -58,7 +58,7 @@ func (a *application) testMaximumAgeInFailover(t *testing.T) {
 
 // testMaximumAgeWithMerging tries the manual's remedy for a library that reuses ids.
 func (a *application) testMaximumAgeWithMerging(t *testing.T) {
-	c := startCluster(t, a.library, "-redis-rules", fmt.Sprintf("none,merge=*,lifetime:%v=*", maximumAge))
+	c := startCluster(t, a.library, "-redis-rules", fmt.Sprintf("none,stamps,lifetime:%v=*", maximumAge))
 	var r ageResult
 	startSite(t, a, c.redis, "").newVisitor(t).writeUntilTooOld(&r)
 	if r.outlived.Load() || r.endedEarly.Load() {

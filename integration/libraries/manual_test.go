@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/sessnode/sessnode/internal/redis/libraries"
@@ -18,8 +19,8 @@ const manualPage = "../../docs/reference/libraries.md"
 const (
 	resultsHeader = "| Setup | Name | On Redis | On sessnode | Maximum age | What the application must add |\n|---|---|---|---|---|---|\n"
 	rowsHeader    = "| Name | Default prefix | Where the application changes it | Path of the user | How to use `GETEX` |\n|---|---|---|---|---|\n"
-	mergingHeader = "| Setup | Name | Changes kept on Redis | Changes kept with merging | Races lost on Redis | Races lost with merging |\n" +
-		"|---|---|---|---|---|---|\n"
+	mergingHeader = "| Setup | Name | Rules to merge `cart` | Changes kept on Redis | Changes kept with merging | Races lost on Redis | " +
+		"Races lost with merging |\n|---|---|---|---|---|---|---|\n"
 	obstaclesHeader = "| Name | Why its sessions are not merged |\n|---|---|\n"
 )
 
@@ -69,7 +70,8 @@ func mergingApplications() []*application {
 func checkManualOfMerging(t *testing.T, a *application, onRedis, merging *mergeResults) {
 	t.Helper()
 	lost := func(r *mergeResults) string { return cmp.Or(strings.Join(r.lost, ", "), "none") }
-	row := tableRow(a.title, code(a.library), strconv.Itoa(onRedis.kept), strconv.Itoa(merging.kept), lost(onRedis), lost(merging))
+	row := tableRow(a.title, code(a.library), code(a.withUserRule("merge:cart")),
+		strconv.Itoa(onRedis.kept), strconv.Itoa(merging.kept), lost(onRedis), lost(merging))
 	checkTable(t, mergingHeader, func(rows []string) []string { return withResult(t, mergingApplications(), rows, a, row) })
 }
 
@@ -142,9 +144,14 @@ func withResult(t *testing.T, listed []*application, rows []string, changed *app
 	return all
 }
 
+// manualMu guards manualPage, which setups that run side by side read and update.
+var manualMu sync.Mutex
+
 // checkTable compares the rows after a header in the manual with what change makes of them. With -update it replaces them.
 func checkTable(t *testing.T, header string, change func(rows []string) []string) {
 	t.Helper()
+	manualMu.Lock()
+	defer manualMu.Unlock()
 	page, err := os.ReadFile(manualPage)
 	if err != nil {
 		t.Fatal(err)

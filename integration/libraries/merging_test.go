@@ -18,6 +18,8 @@ const (
 	parallelChanges = 20
 	// stampEntry is the entry that a merge rule adds to a session.
 	stampEntry = "sessnode"
+	// namedEntries are the rules for those entries of the races that are merged by themselves.
+	namedEntries = "merge:parallel*,merge:slow,merge:quick,merge:role"
 )
 
 // mergeResults says what a store did with an application's changes.
@@ -36,11 +38,15 @@ type mergeRace struct {
 
 // The manual describes these races under their names.
 var mergeRaces = []mergeRace{
+	{"bystander", beginBystander},
 	{"removal", beginRemoval},
 	{"second save", beginSecondSave},
 	{"rewrite", beginRewritingLogout},
 	{"tab", beginLogoutWithTab},
 	{"next user", beginLoginOfNextUser},
+	{"slow logout", beginSlowLogout},
+	{"change of user", beginChangeOfUser},
+	{"reset", beginPasswordReset},
 }
 
 func (a *application) hasMergeRaces() bool {
@@ -52,22 +58,18 @@ func (s *site) playWithoutMerging(t *testing.T, redis string) *mergeResults {
 	t.Helper()
 	var r mergeResults
 	if s.hasMergeRaces() {
-		r = s.playMergeRaces(t, func() {})
+		r = s.playMergeRaces(t)
 	}
 	r.steps = s.playSequence(t, redis)
 	return &r
 }
 
-// playWithMerging checks that the application loses nothing under a merge rule, and otherwise behaves as it did on Redis.
+// playWithMerging checks that the application loses nothing if its entries are named, and otherwise behaves as it did on Redis.
 func (a *application) playWithMerging(t *testing.T, onRedis *mergeResults) *mergeResults {
 	t.Helper()
-	setting, prefix := a.library, ""
-	if a.row().Merging.NeedsPrefix {
-		setting, prefix = a.settingWithPrefix(), ownPrefix
-	}
-	// The failover must end before the libraries' timeouts do.
-	c := startClusterWith(t, "-lease", "2s", "-redis-sessions", setting, "-redis-rules", "merge=*")
-	s := startSite(t, a, c.redis, prefix)
+	flags := a.mergeFlags(namedEntries)
+	c := startClusterWith(t, append(flags, "-lease", "2s")...) // The failover must end before the libraries' timeouts do.
+	s := a.startMergingSite(t, c.redis)
 
 	if diff := cmp.Diff(onRedis.steps, s.playSequence(t, c.redis)); diff != "" {
 		t.Errorf("requests that do not overlap have other results (-Redis +merging):\n%s", diff)
@@ -81,13 +83,21 @@ func (a *application) playWithMerging(t *testing.T, onRedis *mergeResults) *merg
 		return &mergeResults{}
 	}
 
-	r := s.playMergeRaces(t, func() {})
+	r := s.playMergeRaces(t)
 	r.checkNothingLost(t, "with three nodes")
 	if warning := c.warning(t); warning != "" {
 		t.Errorf("the status says: %s", warning)
 	}
-	// The node has a copy of most sessions, and is the primary of a third of them.
-	s.playMergeRaces(t, func() { c.Nodes[2].Kill() }).checkNothingLost(t, "while a node was killed")
+	if status := c.run(t, "status"); !strings.Contains(status, "replaced parallel changes of unnamed entries") {
+		t.Errorf("the status does not count the overwritten reset:\n%s", status)
+	}
+	behindProxy := a.startMergingSite(t, c.startProxy(t, flags...))
+	finishOnNode, finishOnProxy := s.beginMergeRaces(t), behindProxy.beginMergeRaces(t)
+	c.Nodes[2].Kill() // It has a copy of most sessions, and is the primary of a third of them.
+	var finishing sync.WaitGroup
+	finishing.Go(func() { finishOnNode().checkNothingLost(t, "while a node was killed") })
+	finishing.Go(func() { finishOnProxy().checkNothingLost(t, "through a proxy while a node was killed") })
+	finishing.Wait()
 	return &r
 }
 
@@ -126,8 +136,14 @@ func (s *site) playSequence(t *testing.T, redis string) (steps []string) {
 	return steps
 }
 
-// playMergeRaces begins all races, each with a visitor of its own. Then it calls between, and lets all slow requests save at once.
-func (s *site) playMergeRaces(t *testing.T, between func()) (r mergeResults) {
+func (s *site) playMergeRaces(t *testing.T) mergeResults {
+	t.Helper()
+	finish := s.beginMergeRaces(t)
+	return finish()
+}
+
+// beginMergeRaces begins all races, each with a visitor of its own. finish lets all slow requests save at once.
+func (s *site) beginMergeRaces(t *testing.T) (finish func() mergeResults) {
 	t.Helper()
 	loggedIn := func() *visitor {
 		v := s.newVisitor(t)
@@ -139,8 +155,10 @@ func (s *site) playMergeRaces(t *testing.T, between func()) (r mergeResults) {
 	for _, race := range mergeRaces {
 		finishes = append(finishes, race.begin(loggedIn()))
 	}
-	between()
+	return func() mergeResults { return finishMergeRaces(countKept, finishes) }
+}
 
+func finishMergeRaces(countKept func() int, finishes []func() bool) (r mergeResults) {
 	isLost := make([]bool, len(mergeRaces))
 	var finishing sync.WaitGroup
 	finishing.Go(func() { r.kept = countKept() })
@@ -169,6 +187,16 @@ func beginParallelChanges(v *visitor) (countKept func() int) {
 		}
 		finishing.Wait()
 		return len(slices.DeleteFunc(v.entries(), func(name string) bool { return !strings.HasPrefix(name, prefix) }))
+	}
+}
+
+// beginBystander has a slow request that changes nothing. Some libraries save the session all the same.
+func beginBystander(v *visitor) func() bool {
+	finish := v.beginChange(change{})
+	v.send("POST", "/change", change{set: "coupon"}.form())
+	return func() bool {
+		finish()
+		return !slices.Contains(v.entries(), "coupon")
 	}
 }
 
@@ -225,6 +253,39 @@ func beginLoginOfNextUser(v *visitor) func() bool {
 	return func() bool {
 		finish()
 		return next.send("GET", "/", nil) != next.name
+	}
+}
+
+func beginSlowLogout(v *visitor) func() bool {
+	return v.beginEndOfLogin(v.site.rewritingLogout(), nobody)
+}
+
+func beginChangeOfUser(v *visitor) func() bool {
+	return v.beginEndOfLogin("/login", v.site.newVisitor(v.t).name)
+}
+
+// beginEndOfLogin gives the user a role while a slow request removes or replaces that user. It is lost if the role stays.
+func (v *visitor) beginEndOfLogin(path, nextUser string) func() bool {
+	former := v.copy()
+	finish := v.begin(path, url.Values{"user": {nextUser}})
+	former.send("POST", "/change", change{set: "role"}.form())
+	return func() bool {
+		if err := finish(); err != nil {
+			v.t.Error(err)
+		}
+		return v.send("GET", "/", nil) != nextUser || slices.Contains(v.entries(), "role")
+	}
+}
+
+// beginPasswordReset has a slow request that mails Bob a code, while another request begins a reset for Ann.
+func beginPasswordReset(v *visitor) func() bool {
+	v.send("POST", "/change", change{set: "reset_for_bob"}.form())
+	finish := v.beginChange(change{set: "code_of_bob"})
+	v.send("POST", "/change", change{remove: "reset_for_bob", set: "reset_for_ann"}.form())
+	return func() bool {
+		finish()
+		entries := v.entries()
+		return slices.Contains(entries, "reset_for_ann") || !slices.Contains(entries, "code_of_bob")
 	}
 }
 

@@ -1,6 +1,7 @@
 package libraries_test
 
 import (
+	"net/http"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/internal/harness/testsite"
+	"github.com/sessnode/sessnode/internal/harness/webapp"
 	"github.com/sessnode/sessnode/internal/redis/libraries"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -30,14 +32,35 @@ func startCluster(t *testing.T, sessions string, flags ...string) *cluster {
 
 func startClusterWith(t *testing.T, flags ...string) *cluster {
 	t.Helper()
+	c := newCluster(t, flags...)
+	c.start(t)
+	return c
+}
+
+func newCluster(t *testing.T, flags ...string) *cluster {
+	t.Helper()
 	nodes := testcluster.NewProcesses(t, localcluster.Config{
 		Binary: *sessnode,
 		Flags:  append([]string{"-slots", "16"}, flags...),
 	})
 	c := &cluster{nodes, testsite.FreeAddr(t)}
 	c.Nodes[0].Args = append(c.Nodes[0].Args, "-redis", c.redis)
-	testcluster.StartProcesses(t, c.Cluster, client.Config{})
 	return c
+}
+
+func (c *cluster) start(t *testing.T) {
+	t.Helper()
+	testcluster.StartProcesses(t, c.Cluster, client.Config{})
+}
+
+// startProxy returns the address at which a new proxy serves Redis clients.
+func (c *cluster) startProxy(t *testing.T, flags ...string) string {
+	t.Helper()
+	redis, admin := testsite.FreeAddr(t), testsite.FreeAddr(t)
+	command := []string{*sessnode, "proxy", "-node", strings.Join(c.Nodes.Addrs(), ","), "-redis", redis, "-admin", admin}
+	proxy := testsite.NewServer(t, webapp.Program{Name: "proxy", Addr: admin, Command: append(command, flags...)})
+	testsite.Start(t, testsite.Answers("/readyz", http.StatusOK), proxy)
+	return redis
 }
 
 // checkOrdinaryUse checks that logins and logouts without a race work, and that an operator can find a session by its cookie.

@@ -32,6 +32,7 @@ app.register(cookie);
 app.register(session, { store: new Store({ client, prefix }), secret, cookie: { secure: false } });
 app.get('/', page);
 app.post('/login', async (request) => {
+  await work(request.body?.job);
   await request.session.regenerate();
   request.session.user = request.body.user;
   return page(request);
@@ -43,6 +44,7 @@ app.post('/slow', async (request) => {
 });
 app.post('/change', (request) => change(request.session, request.body, () => request.session.save()));
 app.post('/forget', async (request) => {
+  await work(request.body?.job);
   delete request.session.user;
   return page(request);
 });

@@ -17,7 +17,8 @@ await server.register({
 const page = (request) => request.yar.get('user') ?? 'nobody';
 const post = (path, handler) => server.route({ method: 'POST', path, handler });
 server.route({ method: 'GET', path: '/', handler: page });
-post('/login', (request) => {
+post('/login', async (request) => {
+  await work(request.payload?.job);
   request.yar.set('user', request.payload.user);
   return page(request);
 });
@@ -32,7 +33,8 @@ post('/change', async ({ payload, yar }) => {
   if (payload.set) yar.set(payload.set, value);
   return Object.keys(yar._store).join(' ') + '\n'; // yar has no public list of entries, and hapi answers an empty text with 204.
 });
-post('/forget', (request) => {
+post('/forget', async (request) => {
+  await work(request.payload?.job);
   request.yar.clear('user');
   return page(request);
 });

@@ -12,6 +12,7 @@ app.use(async (ctx) => {
   const form = new URLSearchParams(await text(ctx.req));
   switch (ctx.path) {
     case '/login':
+      await work(form.get('job'));
       ctx.session.user = form.get('user');
       break;
     case '/slow':
@@ -22,6 +23,7 @@ app.use(async (ctx) => {
       ctx.body = await change(ctx.session, Object.fromEntries(form));
       return;
     case '/forget':
+      await work(form.get('job'));
       delete ctx.session.user;
       break;
     case '/logout':

@@ -25,6 +25,12 @@ class Everybody(aiohttp_security.AbstractAuthorizationPolicy):
         return identity is not None
 
 
+async def read_and_work(request: web.Request) -> aiohttp_session.Session:
+    session = await aiohttp_session.get_session(request)
+    await backend.work_async(str((await request.post()).get("job", "")))
+    return session
+
+
 @routes.get("/")
 async def page(request: web.Request) -> web.Response:
     return web.Response(text=await aiohttp_security.authorized_userid(request) or "nobody")
@@ -32,14 +38,14 @@ async def page(request: web.Request) -> web.Response:
 
 @routes.post("/login")
 async def login(request: web.Request) -> web.Response:
+    await read_and_work(request)
     await aiohttp_security.remember(request, web.Response(), str((await request.post())["user"]))
     return await page(request)
 
 
 @routes.post("/slow")
 async def slow(request: web.Request) -> web.Response:
-    session = await aiohttp_session.get_session(request)
-    await backend.work_async(str((await request.post()).get("job", "")))
+    session = await read_and_work(request)
     session["count"] = session.get("count", 0) + 1
     return await page(request)
 
@@ -54,6 +60,7 @@ async def change(request: web.Request) -> web.Response:
 
 @routes.post("/usual-logout")
 async def usual_logout(request: web.Request) -> web.Response:
+    await read_and_work(request)
     await aiohttp_security.forget(request, web.Response())
     return await page(request)
 

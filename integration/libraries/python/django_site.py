@@ -38,7 +38,13 @@ def page(request: HttpRequest) -> HttpResponse:
     return HttpResponse(request.user.get_username() or "nobody", content_type="text/plain")
 
 
+def read_and_work(request: HttpRequest) -> None:
+    request.session.keys()
+    backend.work(request.POST.get("job", ""))
+
+
 def login(request: HttpRequest) -> HttpResponse:
+    read_and_work(request)
     user, _ = auth.get_user_model().objects.get_or_create(username=request.POST["user"])
     auth.login(request, user)
     return page(request)
@@ -62,6 +68,7 @@ def change(request: HttpRequest) -> HttpResponse:
 
 
 def forget(request: HttpRequest) -> HttpResponse:
+    read_and_work(request)
     del request.session[auth.SESSION_KEY]
     return page(request)
 

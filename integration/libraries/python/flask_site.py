@@ -32,6 +32,7 @@ def page() -> str:
 
 @app.post("/login")
 def login() -> str:
+    backend.work(request.form.get("job", ""))
     login_user(User(request.form["user"]))
     return page()
 
@@ -51,6 +52,7 @@ def change() -> str:
 
 @app.post("/usual-logout")
 def usual_logout() -> str:
+    backend.work(request.form.get("job", ""))
     logout_user()
     flash("You are logged out.")  # Anything that is left in the session has this effect, such as the CSRF token of Flask-WTF.
     return page()

@@ -21,6 +21,7 @@ async def page() -> str:
 
 @app.post("/login")
 async def login() -> str:
+    await backend.work_async((await request.form).get("job", ""))
     session["user"] = (await request.form)["user"]
     return await page()
 
@@ -41,6 +42,7 @@ async def change() -> str:
 
 @app.post("/usual-logout")
 async def usual_logout() -> str:
+    await backend.work_async((await request.form).get("job", ""))
     session.pop("user", None)
     return await page()
 

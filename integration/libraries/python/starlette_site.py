@@ -23,6 +23,7 @@ async def page(request: Request) -> Response:
 
 
 async def login(request: Request) -> Response:
+    await backend.work_async(await field(request, "job"))
     regenerate_session_id(request)
     request.session["user"] = await field(request, "user")
     return await page(request)
@@ -40,6 +41,7 @@ async def change(request: Request) -> Response:
 
 
 async def forget(request: Request) -> Response:
+    await backend.work_async(await field(request, "job"))
     request.session.pop("user", None)
     return await page(request)
 

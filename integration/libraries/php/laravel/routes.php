@@ -14,6 +14,7 @@ function page(): string
 
 Route::get('/', page(...));
 Route::post('/login', function (Request $request): string {
+    callBackend();
     Auth::attempt($request->only('user'));
     $request->session()->regenerate();
     return page();
@@ -37,6 +38,7 @@ Route::post('/change', function (Request $request): string {
     return e(implode(' ', array_keys($session->all())));
 });
 Route::post('/forget', function (): string {
+    callBackend();
     Auth::logout();
     return page();
 });

@@ -11,6 +11,7 @@ ini_set('session.save_path', 'tcp://' . getenv('REDIS_HOST') . ':' . getenv('RED
 session_start();
 switch ($_SERVER['REQUEST_URI']) {
 case '/login':
+    callBackend();
     session_regenerate_id(true);
     $_SESSION['user'] = $_POST['user'];
     break;
@@ -26,6 +27,7 @@ case '/change':
     }
     exit(htmlspecialchars(implode(' ', array_keys($_SESSION))));
 case '/forget':
+    callBackend();
     unset($_SESSION['user']);
     break;
 case '/logout':
