@@ -41,8 +41,8 @@ func checkUpgrade(v *versions) error {
 			if release.hasStorage {
 				tasks = append(tasks, task{name + " with disks and Redis clients", func() error { return upgradeWithRedis(release, v.today, policy) }})
 			}
-			if release.hasRules && isRepeated {
-				tasks = append(tasks, task{name + " with merging, a maximum age and sites", func() error { return upgradeWithRules(release, v.today, policy) }})
+			if release.hasRules && policy == "available" {
+				tasks = append(tasks, task{name + " with merging, a maximum age and sites", func() error { return upgradeWithRules(release, v.today) }})
 			}
 		}
 		if upgradeEvents && isRepeated {

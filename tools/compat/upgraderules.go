@@ -4,9 +4,8 @@ import "fmt"
 
 // upgradeWithRules replaces three nodes of a release by today's, and the first one back, under rulesFlags. Shoppers begin on every node
 // before each replacement and continue on the next node after it, so each version continues what the other has begun.
-func upgradeWithRules(release, today *version, policy string) error {
-	flags := append([]string{"-split", policy}, rulesFlags...)
-	return runRedisUpgrade(release, today, "upgrade-rules-"+policy, flags, func(u *redisUpgrade) error {
+func upgradeWithRules(release, today *version) error {
+	return runRedisUpgrade(release, today, "upgrade-rules", rulesFlags, func(u *redisUpgrade) error {
 		for i, to := range []*binary{u.current, u.current, u.current, u.old} {
 			begun, continued := map[*node]*shoppers{}, map[*node]*shoppers{}
 			for at, n := range u.nodes {
