@@ -58,12 +58,12 @@ func checkData(v *versions) error {
 			add("rolling upgrade after a crash", 2, (*storedData).upgradeInTurn)
 		}
 		if release.hasSites {
-			add("archive after a takeover", 1, (*storedData).openTakeover)
+			add("archive after a takeover", 1, onTwoSites((*storedData).openTakeover))
 			add("exports with deletions", 1, (*storedData).openMove)
 			add("compact logouts", 1, (*storedData).openLogouts)
 		}
 		if release.hasRules {
-			add("openings of a standby", 1, (*storedData).openStandby)
+			add("openings of a standby", 1, onTwoSites((*storedData).openStandby))
 			add("rules' state on the disk of a killed node", 1, underRules((*storedData).openKilledDisk))
 			add("rules' state in an archive", 1, underRules((*storedData).openDirectoryArchive))
 			add("rules' state in an export", 1, underRules((*storedData).openExport))

@@ -11,22 +11,28 @@ import (
 
 // This file has the stored data of a change of site, which came with sitesRelease.
 
+// onTwoSites gives a check the nodes of two sites, and an empty directory for their archive.
+func onTwoSites(open func(d *storedData, first, standby *node, archive string) error) func(*storedData) error {
+	return func(d *storedData) (err error) {
+		standbys, err := newNodes(1)
+		if err != nil {
+			return err
+		}
+		defer killAll(standbys, &err)
+		standbys[0].name = "standby"
+		archive := filepath.Join(d.old.dir, "archive")
+		if err := os.Mkdir(archive, 0o700); err != nil {
+			return err
+		}
+		return open(d, d.nodes[0], standbys[0], archive)
+	}
+}
+
 // openTakeover lets a standby of the release take a cluster over from the archive, and then upgrades both sites. Only the mark that the
 // release has left in the archive tells today's nodes that the first site must give way.
-func (d *storedData) openTakeover() (err error) {
-	standbys, err := newNodes(1)
-	if err != nil {
-		return err
-	}
-	defer killAll(standbys, &err)
-	first, standby := d.nodes[0], standbys[0]
-	standby.name = "standby"
-	dir := filepath.Join(d.old.dir, "archive")
-	if err := os.Mkdir(dir, 0o700); err != nil {
-		return err
-	}
+func (d *storedData) openTakeover(first, standby *node, archive string) error {
 	flags := func(n *node) []string {
-		return []string{"-archive", "dir:" + dir, "-state-dir", n.name + ".members", "-disc", n.name + ".disk"}
+		return []string{"-archive", "dir:" + archive, "-state-dir", n.name + ".members", "-disc", n.name + ".disk"}
 	}
 	kept, ended, added := expressKey("kept"), expressKey("ended"), expressKey("added")
 	return inOrder(

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -13,18 +12,7 @@ import (
 
 // openStandby lets the release open one site and then the other. Today's build must tell from their files which was opened later. Each of
 // its attempts gets a copy of the archive, so that it sees only the release's openings.
-func (d *storedData) openStandby() (err error) {
-	standbys, err := newNodes(1)
-	if err != nil {
-		return err
-	}
-	defer killAll(standbys, &err)
-	first, standby := d.nodes[0], standbys[0]
-	standby.name = "standby"
-	archive := filepath.Join(d.old.dir, "archive")
-	if err := os.Mkdir(archive, 0o700); err != nil {
-		return err
-	}
+func (d *storedData) openStandby(first, standby *node, archive string) error {
 	outdated, replica := archive+".outdated", archive+".replica"
 	kept, ended, added := expressKey("kept"), expressKey("ended"), expressKey("added")
 	reopen := func(n *node, archive string, wantAside bool) error {
