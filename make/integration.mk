@@ -73,7 +73,7 @@ redis-sites: build redis-packages # the part of redis-test that runs the sites
 proxy-test: build redis-packages ## those sites through sessnode proxy while a machine goes silent: no request may take over 1 s; and runaway scripts cause no failover; needs root and an idle machine
 	$(GO) test ./integration/failover -count 1 -timeout 5m -v -run '^TestAlone' -sessnode $(CURDIR)/bin/sessnode -alone
 
-direct-test: build redis-packages ## the settings for direct connections in docs/guide/redis-direct.md while a machine goes silent; needs root
+direct-test: build redis-packages ## the settings for direct connections in docs/guide/redis.md while a machine goes silent; needs root
 	.ci/debian-packages haproxy:haproxy openssl:openssl
 	$(GO) test ./integration/failover -count 1 -timeout 10m -v -run '^TestDirectConnections$$' -sessnode $(CURDIR)/bin/sessnode -direct
 

@@ -50,8 +50,17 @@ no other. If -match matches no key, the command exits with 6. See docs/operation
 The import takes -redis-sessions and -redis-rules from the nodes. Give them here only if your proxies have their own, or if
 the nodes are older than v0.7. Otherwise 'sessnode logout' would miss the imported sessions.
 
-Append ?cluster=node to the URL to import from one primary of a Redis Cluster. Append ?same-as=HOST:PORT or
-?same-as=none if the command cannot tell whether an earlier import came from the same Redis server.
+The URL takes these parameters, as in 'rediss://redis.internal?db=2&ssl_ca_certs=ca.pem':
+  db=2                      read database 2, as the path /2 does
+  cluster=node              read only this primary of a Redis Cluster
+  same-as=HOST:PORT         an earlier import reached this server at that address or socket path; you can give several
+  same-as=none              earlier imports that are not recognized came from another server
+  ssl_ca_certs=FILE         trust these certificate authorities as well as those of the system
+  ssl_certfile=FILE         present this client certificate, for which Redis asks by default
+  ssl_keyfile=FILE          read its key, which must not be encrypted, from this file
+  ssl_check_hostname=false  accept a trusted certificate for another name
+  ssl_cert_reqs=none        accept any certificate, as skip_verify=true does
+With either of the last two, somebody who intercepts the connection could read the password and the sessions.
 
 EXAMPLES
   sessnode import -key-file cluster.key sessions.export

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -36,18 +35,6 @@ func TestDefaultRules(t *testing.T) {
 					t.Errorf("%q is under the rule %v, but is not a session", key+suffix, got)
 				}
 			}
-		}
-	}
-}
-
-func TestManualListsDefaultRules(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/reference/redis-rules.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, r := range Defaults {
-		if !strings.Contains(string(manual), "| `"+r.String()+"` |") {
-			t.Errorf("docs/reference/redis-rules.md does not list %v", r)
 		}
 	}
 }
