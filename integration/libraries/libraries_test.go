@@ -19,7 +19,7 @@ var (
 	released = flag.String("released", "", "`file` of the command of v0.6; with it, merging is also tested beside such nodes")
 	only     = flag.String("only", "", "`regexp` for the whole names of the applications to run")
 	rounds   = flag.Int("rounds", 4, "`number` of visitors who play each race at once")
-	update   = flag.Bool("update", false, "write the results into the manual")
+	update   = flag.Bool("update", false, "write the results into RESULTS.md and the manual")
 )
 
 // application is a small site on one library. It has these pages, and each answers with the user's name or with "nobody":
@@ -42,7 +42,7 @@ var (
 // $REDIS_PORT. If $PREFIX is not empty, it is the prefix of the keys. The server may write files into $DATA.
 type application struct {
 	name    string // name is unique, and is the name of the subtest.
-	title   string // title names the setup in the manual, with the versions that it runs.
+	title   string // title names the setup in RESULTS.md, with the versions that it runs.
 	library string // library is the name of a row.
 	dir     string
 	command string // command is for a shell in dir.

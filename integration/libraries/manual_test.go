@@ -13,15 +13,19 @@ import (
 	"github.com/sessnode/sessnode/internal/redis/libraries"
 )
 
-const manualPage = "../../docs/reference/libraries.md"
+// resultsPage has a row for each setup. The table on manualPage sums those up in a row for each name.
+const (
+	resultsPage = "RESULTS.md"
+	manualPage  = "../../docs/reference/libraries.md"
+)
 
-// The generated tables of the page begin with these lines.
+// The generated tables begin with these lines.
 const (
 	resultsHeader = "| Setup | Name | On Redis | On sessnode | Maximum age | What the application must add |\n|---|---|---|---|---|---|\n"
-	rowsHeader    = "| Name | Default prefix | Where the application changes it | Path of the user | How to use `GETEX` |\n|---|---|---|---|---|\n"
 	mergingHeader = "| Setup | Name | Rules to merge `cart` | Changes kept on Redis | Changes kept with merging | Races lost on Redis | " +
 		"Races lost with merging |\n|---|---|---|---|---|---|---|\n"
-	obstaclesHeader = "| Name | Why its sessions are not merged |\n|---|---|\n"
+	manualHeader = "| Name | Default prefix | Where to change it | Path of the user | Logout | Maximum age | Rules to merge `cart` | Note |\n" +
+		"|---|---|---|---|---|---|---|---|\n"
 )
 
 // These are the columns of the results.
@@ -32,35 +36,52 @@ const (
 	adviceColumn
 )
 
-// TestManualListsTheLibraries needs no library. Only TestLibraries can check the results in the manual.
+// rulesColumn is a column of the results of merging.
+const rulesColumn = 2
+
+// TestManualListsTheLibraries needs no library. Only TestLibraries can check the results from which it makes the manual's table.
 func TestManualListsTheLibraries(t *testing.T) {
-	var want []string
-	for _, l := range libraries.All {
-		want = append(want, tableRow(code(l.Name), cmp.Or(code(l.Prefix), "none"), l.PrefixSetting, code(l.User), l.GetEx))
-	}
-	checkTable(t, rowsHeader, func([]string) []string { return want })
-	checkTable(t, obstaclesHeader, func([]string) []string { return obstacleRows() })
-	checkTable(t, resultsHeader, func(rows []string) []string {
+	logouts := checkTable(t, resultsPage, resultsHeader, func(rows []string) []string {
 		for _, row := range rows {
 			cells := cellsOf(row)
 			if isWhole := len(cells) == adviceColumn+1 && !slices.Contains(cells[:adviceColumn], ""); !isWhole && !*update {
-				t.Errorf("the manual lacks a result for %s: run make libraries-test ARGS=-update", cells[0])
+				t.Errorf("%s lacks a result for %s: run make libraries-test ARGS=-update", resultsPage, cells[0])
 			}
 		}
 		return withResult(t, applications, rows, nil, "")
 	})
-	checkTable(t, mergingHeader, func(rows []string) []string { return withResult(t, mergingApplications(), rows, nil, "") })
+	merges := checkTable(t, resultsPage, mergingHeader, func(rows []string) []string {
+		return withResult(t, mergingApplications(), rows, nil, "")
+	})
+	var want []string
+	for i := range libraries.All {
+		want = append(want, manualRow(&libraries.All[i], logouts, merges))
+	}
+	checkTable(t, manualPage, manualHeader, func([]string) []string { return want })
 }
 
-func obstacleRows() (rows []string) {
-	for i := range libraries.All {
-		l := &libraries.All[i]
-		_, obstacle := libraries.Use{Library: l, Prefix: l.Prefix}.MergedSessions()
-		if reason := cmp.Or(obstacle, l.Merging.ExcludedReason); reason != "" {
-			rows = append(rows, tableRow(code(l.Name), strings.ToUpper(reason[:1])+reason[1:]+"."))
+// manualRow describes a library, with its results from the rows of both tables on resultsPage.
+func manualRow(l *libraries.Library, logouts, merges []string) string {
+	note := summary(l, logouts, adviceColumn)
+	if l.GetEx != "" {
+		note = strings.TrimSpace(note + " `GETEX` needs " + l.GetEx + ".")
+	}
+	return tableRow(code(l.Name), cmp.Or(code(l.Prefix), "none"), l.PrefixSetting, code(l.User),
+		summary(l, logouts, sessnodeColumn), summary(l, logouts, ageColumn), summary(l, merges, rulesColumn), note)
+}
+
+// summary joins the different results that the setups of a library have in a column.
+func summary(l *libraries.Library, rows []string, column int) string {
+	var distinct []string
+	for _, row := range rows {
+		cells := cellsOf(row)
+		// The guide to the maximum age says this of all sessions whose user is unknown.
+		result := strings.TrimSuffix(cells[column], ", counts from before the login")
+		if cells[1] == code(l.Name) && !slices.Contains(distinct, result) {
+			distinct = append(distinct, result)
 		}
 	}
-	return rows
+	return strings.Join(distinct, ", or ")
 }
 
 func mergingApplications() []*application {
@@ -72,7 +93,7 @@ func checkManualOfMerging(t *testing.T, a *application, onRedis, merging *mergeR
 	lost := func(r *mergeResults) string { return cmp.Or(strings.Join(r.lost, ", "), "none") }
 	row := tableRow(a.title, code(a.library), code(a.withUserRule("merge:cart")),
 		strconv.Itoa(onRedis.kept), strconv.Itoa(merging.kept), lost(onRedis), lost(merging))
-	checkTable(t, mergingHeader, func(rows []string) []string { return withResult(t, mergingApplications(), rows, a, row) })
+	checkTable(t, resultsPage, mergingHeader, func(rows []string) []string { return withResult(t, mergingApplications(), rows, a, row) })
 }
 
 func checkManual(t *testing.T, a *application, r results) {
@@ -94,7 +115,7 @@ func checkManual(t *testing.T, a *application, r results) {
 // checkResults checks some columns of an application's results, so that a subtest can run without the others.
 func checkResults(t *testing.T, a *application, results map[int]string) {
 	t.Helper()
-	checkTable(t, resultsHeader, func(rows []string) []string {
+	checkTable(t, resultsPage, resultsHeader, func(rows []string) []string {
 		cells := make([]string, adviceColumn+1)
 		if i := slices.IndexFunc(rows, a.hasRow); i >= 0 {
 			copy(cells, cellsOf(rows[i]))
@@ -138,27 +159,27 @@ func withResult(t *testing.T, listed []*application, rows []string, changed *app
 		case i >= 0:
 			all = append(all, rows[i])
 		case changed == nil && !*update:
-			t.Errorf("the manual has no result for %s: run make libraries-test ONLY=%[1]s ARGS=-update", a.name)
+			t.Errorf("%s has no result for %s: run make libraries-test ONLY=%[2]s ARGS=-update", resultsPage, a.name)
 		}
 	}
 	return all
 }
 
-// manualMu guards manualPage, which setups that run side by side read and update.
+// manualMu guards resultsPage, which setups that run side by side read and update.
 var manualMu sync.Mutex
 
-// checkTable compares the rows after a header in the manual with what change makes of them. With -update it replaces them.
-func checkTable(t *testing.T, header string, change func(rows []string) []string) {
+// checkTable compares the rows after a header in a file with what change makes of them, and returns the latter. With -update it replaces them.
+func checkTable(t *testing.T, file, header string, change func(rows []string) []string) []string {
 	t.Helper()
 	manualMu.Lock()
 	defer manualMu.Unlock()
-	page, err := os.ReadFile(manualPage)
+	page, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	before, after, ok := strings.Cut(string(page), header)
 	if !ok {
-		t.Fatalf("%s has no table that begins with\n%s", manualPage, header)
+		t.Fatalf("%s has no table that begins with\n%s", file, header)
 	}
 	lines := strings.SplitAfter(after, "\n")
 	count := slices.IndexFunc(lines, func(line string) bool { return !strings.HasPrefix(line, "|") })
@@ -168,12 +189,13 @@ func checkTable(t *testing.T, header string, change func(rows []string) []string
 	case slices.Equal(got, want):
 	case *update:
 		text := before + header + strings.Join(slices.Concat(want, lines[count:]), "")
-		if err := os.WriteFile(manualPage, []byte(text), 0o644); err != nil {
+		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	default:
-		t.Errorf("%s has\n%swant\n%sTo write that, run make libraries-test ARGS=-update", manualPage, strings.Join(got, ""), strings.Join(want, ""))
+		t.Errorf("%s has\n%swant\n%sTo write that, run make libraries-test ARGS=-update", file, strings.Join(got, ""), strings.Join(want, ""))
 	}
+	return want
 }
 
 func tableRow(cells ...string) string { return fmt.Sprintf("| %s |\n", strings.Join(cells, " | ")) }
