@@ -22,10 +22,25 @@ import (
 // pageLinesMax bounds a page outside docs/reference. A longer one has more than one topic.
 const pageLinesMax = 360
 
+// forwardingPages only lead on from a path that a release prints, so the index leaves them out.
+var forwardingPages = []string{
+	"docs/guide/redis-proxy.md", "docs/operations/archive.md", "docs/reference/helm.md", "docs/reference/redis-differences.md",
+	"docs/reference/warnings.md",
+}
+
 func TestManualHoldsTogether(t *testing.T) {
 	t.Chdir(root)
 	for _, breach := range manualBreaches(t, os.DirFS(".")) {
 		t.Error(breach)
+	}
+}
+
+// Released binaries, alerts, units and charts print these links.
+func TestReleasedLinksResolve(t *testing.T) {
+	for _, target := range strings.Fields(read(t, os.DirFS("testdata"), "released-links.txt")) {
+		if why := brokenLink(t, os.DirFS(root), "README.md", "", target); why != "" {
+			t.Error(why)
+		}
 	}
 }
 
@@ -60,18 +75,21 @@ func manualBreaches(t *testing.T, tree fs.FS) (breaches []string) {
 	topics, _ := fs.Glob(tree, "docs/*/*.md") // the patterns are valid
 	others, _ := fs.Glob(tree, "docs/*.md")
 	top, _ := fs.Glob(tree, "*.md")
+	besideCode, _ := fs.Glob(tree, "chaos/*/*.md")
 	index := read(t, tree, "docs/README.md")
-	for _, page := range slices.Concat(top, others, topics) {
+	for _, page := range slices.Concat(top, others, topics, besideCode) {
 		text := read(t, tree, page)
 		for _, m := range link.FindAllStringSubmatch(fenced.ReplaceAllString(text, ""), -1) {
 			if why := brokenLink(t, tree, page, m[1], m[2]); why != "" {
 				breaches = append(breaches, page+": "+why)
 			}
 		}
-		if slices.Contains(topics, page) && !strings.Contains(index, "("+strings.TrimPrefix(page, "docs/")) {
+		belongsInIndex := slices.Contains(topics, page) && !slices.Contains(forwardingPages, page)
+		if belongsInIndex && !strings.Contains(index, "("+strings.TrimPrefix(page, "docs/")) {
 			breaches = append(breaches, page+": not in docs/README.md")
 		}
-		if lines := strings.Count(text, "\n"); lines > pageLinesMax && !strings.HasPrefix(page, "docs/reference/") {
+		isReference := strings.HasPrefix(page, "docs/reference/") || slices.Contains(besideCode, page)
+		if lines := strings.Count(text, "\n"); lines > pageLinesMax && !isReference {
 			breaches = append(breaches, fmt.Sprintf("%s: %d lines, split it by topic", page, lines))
 		}
 	}
