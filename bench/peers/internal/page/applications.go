@@ -52,6 +52,13 @@ func drawPageTimes(s *sheet) {
 	s.draw(pageTimesChart, "The median time of a page for each application in the table below", medians, chart, bars)
 }
 
+func parallelRequests(s *sheet) {
+	locked := s.compared(pages.Redis, pages.Parallel, report.P50)
+	merged := s.compared(pages.Sessnode, pages.Parallel, report.P50)
+	s.head("", "Redis with the lock", "sessnode with merging", "The lock relative to merging")
+	s.row("Time until the last request has ended", format.Duration(locked), format.Duration(merged), times(locked/merged))
+}
+
 func pageRates(s *sheet) {
 	s.head("Application", "Pages/s on Redis", "Pages/s on sessnode", "Relative to Redis", "Redis's CPU time per page", "sessnode's CPU time per page")
 	for _, app := range pages.Apps() {

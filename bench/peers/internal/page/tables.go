@@ -12,9 +12,9 @@ type table struct {
 }
 
 var tables = []table{
-	{PageTimes, pageTimes}, {Pages, pageRates}, {Shared, sharedConnection},
+	{PageTimes, pageTimes}, {Parallel, parallelRequests}, {Pages, pageRates}, {Shared, sharedConnection},
 	{Failover, failover}, {Site, site}, {Requests, requests}, {Memory, memory}, {Disks, disks}, {Blackout, blackout},
-	{Limit, limit}, {Scripts, scripts}, {Tomcat, tomcat},
+	{Nodes, nodes}, {Limit, limit}, {Scripts, scripts}, {Tomcat, tomcat},
 }
 
 // The setups, with their names on the page.
@@ -53,6 +53,17 @@ func site(s *sheet) {
 			format.Duration(get(report.ServerCPU)), format.Whole(get(report.Bytes)), format.Whole(get(report.ResidentBytes)))
 	}
 	s.comparisonErrors(siteSetups...)
+}
+
+func nodes(s *sheet) {
+	s.head("Nodes", "Requests/s", "CPU time per request", "Relative to the smallest", "Network bytes per request", "Median latency")
+	smallest := s.compared(goClient.Name, report.Nodes(report.NodeCounts[0]), report.CPU)
+	for _, count := range report.NodeCounts {
+		get := func(figure string) float64 { return s.compared(goClient.Name, report.Nodes(count), figure) }
+		s.row(format.Whole(float64(count)), format.Whole(get(report.Rate)), format.Duration(get(report.CPU)), times(get(report.CPU)/smallest),
+			format.Whole(get(report.Bytes)), format.Duration(get(report.P50)))
+	}
+	s.comparisonErrors(goClient)
 }
 
 func requests(s *sheet) {
