@@ -48,8 +48,14 @@ func (w *world) checkSaved(n *simNode, slot uint32) {
 	if c == nil || d.growing[slot] != nil || n.core.Unsaved(slot) || !n.core.Copies(slot) {
 		return
 	}
+	// A tombstone that has expired stays in memory until the next sweep, and a full save leaves it out.
+	held := n.core.Versions(slot)
+	maps.DeleteFunc(held, func(key replica.Key, v *replica.Session) bool {
+		hasExpired := v.Ending != replica.Alive && v.Until <= n.instant(w.now).Wall
+		return hasExpired && c.sessions[key].Session == nil && n.core.Newest(slot, key) == nil
+	})
 	same := func(v *replica.Session, s storedSession) bool { return alike(v, s.Session) }
-	if held := n.core.Versions(slot); !maps.EqualFunc(held, c.sessions, same) {
+	if !maps.EqualFunc(held, c.sessions, same) {
 		stored := ""
 		for key, s := range c.sessions {
 			stored += fmt.Sprintf("\t%s %v ending %d %d attributes\n", key.ID, s.Stamp, s.Ending, len(s.Attrs))
