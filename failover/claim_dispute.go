@@ -25,7 +25,9 @@ func (c *Core) defersClaim(now replica.Instant, s *slot, from replica.Boot, clai
 		return false
 	case from == c.Self(): // The node recalls a claim from its disk, and knows of no live replica.
 		return false
-	case role == replica.Primary, role == replica.Learner:
+	case role == replica.Primary:
+		return false
+	case role == replica.Learner && !s.data.Learnt(): // A complete copy must stay, because its primary may count it at any moment.
 		return false
 	case role == replica.Backup: // This node is itself a live replica.
 		return isEmptied

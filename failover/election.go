@@ -54,7 +54,7 @@ func (c *Core) startElection(now replica.Instant, actions []action, fx *replica.
 	for _, a := range actions {
 		s := &c.slots[a.slot]
 		s.agreement.electionID = r.id
-		c.makePromise(now, s, c.Self())
+		c.makePromise(now, s, c.Self(), fx)
 		s.vote(c.Self(), m.Ballot)
 		r.perSlot = append(r.perSlot, &slotElection{action: a, known: s.claim})
 		m.Slots = append(m.Slots, replica.AskedSlot{Slot: a.slot, Known: s.claim})

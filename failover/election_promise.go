@@ -38,14 +38,14 @@ func (c *Core) receiveAsk(now replica.Instant, from replica.Boot, m *replica.Ask
 		c.recallClaim(now, s, fx)
 		a := replica.AnsweredSlot{
 			Slot: asked.Slot, Verdict: c.verdict(now, from, s, asked.Known),
-			Holds: s.data.Holds(), Waits: c.expectsStore(now, s), IsNew: c.isNewTo(s), Position: s.data.Position(),
+			Waits: c.expectsStore(now, s), IsNew: c.isNewTo(s), Position: s.data.Position(),
 		}
 		switch a.Verdict {
 		case replica.Outranked:
 			a.Claim = s.claim
 		case replica.Promised:
 			s.agreement.promisedEpoch = max(s.agreement.promisedEpoch, asked.Known.Epoch+c.electionStep(asked.Known))
-			c.makePromise(now, s, from)
+			c.makePromise(now, s, from, fx)
 			if m.Ballot != 0 {
 				reply.Ballot = max(reply.Ballot, s.vote(from, m.Ballot))
 			}
@@ -57,6 +57,7 @@ func (c *Core) receiveAsk(now replica.Instant, from replica.Boot, m *replica.Ask
 				a.Claim.Lineage = s.data.Lineage()
 			}
 		}
+		a.Holds = s.data.Holds()
 		reply.Slots = append(reply.Slots, a)
 	}
 	send(fx, from, reply)
@@ -82,7 +83,13 @@ func (c *Core) primaryMayServe(now replica.Instant, primary replica.Boot) bool {
 	return primary == c.Self() || c.mayHoldLease(now, primary)
 }
 
-func (c *Core) makePromise(now replica.Instant, s *slot, to replica.Boot) {
+// makePromise promises a slot to a candidate. If that is no replica, all replicas are gone, and a learner's complete copy becomes a stale
+// replica. Suppose that A has copied a slot to B, and crashes before B has the claim that makes it a backup. Without this rule, C would open
+// the slot empty although B has its sessions.
+func (c *Core) makePromise(now replica.Instant, s *slot, to replica.Boot, fx *replica.Effects) {
+	if s.data.Learnt() && !s.claim.Holds(to) {
+		s.data.Retire(s.claim, fx)
+	}
 	s.agreement.promise = promise{candidate: to, expiresAt: now.Mono + c.cfg.promiseFor()}
 	c.fencing.promisesUntil = max(c.fencing.promisesUntil, s.agreement.promise.expiresAt)
 }

@@ -55,6 +55,8 @@ func TestReplayOfRareHistories(t *testing.T) {
 	for history, seed := range map[string]uint64{
 		"a deposed primary retransmits entries whose numbers its successor has used": 601945640,
 		"a read repair comes from a node whose monotonic clock is ahead":             445960718,
+		"the only replica crashes before its learner has the claim that names it":    826936349,
+		"a learner hears of a rival claim just before it is named as a backup":       826936852,
 	} {
 		if v := replay(t, seed, 20_000, false).violation; v != nil {
 			t.Errorf("%s: %s", history, v.text)
