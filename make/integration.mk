@@ -81,7 +81,7 @@ standby-service-test: build ## the commands of docs/operations/sites.md for a st
 	.ci/debian-packages postgresql systemd runc iproute2 redis-tools:redis-cli
 	$(SUDO) .ci/standby-service-test bin/sessnode
 
-sites-test: build ## Express at two sites, with a stretched cluster, a standby on two PostgreSQL servers and a move, while a site is cut off and killed; six minutes; ARGS='-visitors 200'
+sites-test: build ## Express in two data centres, with a stretched cluster, a standby on two PostgreSQL servers and a move, while a data centre is cut off and killed; six minutes; ARGS='-visitors 200'
 	.ci/debian-packages $(DEBIAN_NODE) postgresql:initdb
 	$(MAKE) examples/redis/express/node_modules
 	$(GO) test ./integration/sites -count 1 -timeout 20m -parallel 4 -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)

@@ -109,14 +109,14 @@ func (n *Node) rival() string {
 
 // orderReason says what a node without an order waits for. Node.mu is held.
 func (n *Node) orderReason() string {
-	const waits = "waits to reach the site that serves or, if none does, for 'sessnode open'"
+	const waits = "waits to reach the data centre that serves or, if none does, for 'sessnode open'"
 	gate := n.standby.link.Gate()
 	switch {
 	case gate.HasOrder():
-		return "is opening its site"
+		return "is opening its data centre"
 	case n.rival() != "":
-		return fmt.Sprintf("does not join %s, which serves but has missed the last opening: stop that site and run 'sessnode open' here or, to "+
-			"let it go on serving, empty the disks here", n.rival())
+		return fmt.Sprintf("does not join %s, which serves but has missed the last opening: stop that data centre and run 'sessnode open' "+
+			"here or, to let it go on serving, empty the disks here", n.rival())
 	case gate.Refusal() != "":
 		return waits + ", which has failed: " + gate.Refusal()
 	}
@@ -188,7 +188,7 @@ func (n *Node) takeOrder(argument string) (doc any, refused replica.Result) {
 	if isTaken {
 		n.tasks.Go(func() {
 			if sleep.For(n.ctx, orderRestartDelay) {
-				n.fail(fmt.Errorf("%w to open its site", site.ErrRestart))
+				n.fail(fmt.Errorf("%w to open its data centre", site.ErrRestart))
 			}
 		})
 	}

@@ -31,14 +31,15 @@ func openCommand(std *display.Streams) *ffcli.Command {
 	return remote.Command(&ffcli.Command{
 		Name:       "open",
 		ShortUsage: "sessnode open [flags]",
-		ShortHelp:  "let a site serve, in a cluster that has a standby",
-		LongHelp: `Nodes with -has-standby never start their cluster by themselves. This command opens the site of one node, with all nodes
-that wait beside it. They keep their disks unless another site was opened since, and restore all else from the archive.
-Make sure first that no other site serves, and that the archive is the one that was written last.
+		ShortHelp:  "let a data centre serve, in a cluster that has a standby",
+		LongHelp: `Nodes with -has-standby never start their cluster by themselves. This command opens the data centre of one node, with
+all nodes that wait beside it. They keep their disks unless another data centre was opened since, and restore all else
+from the archive. Make sure first that no other data centre serves, and that the archive is the one that was written
+last.
 
-The command exits with 0 when the nodes are ready, also if the site was open before. It exits with 5, and names the
-cause, if nodes are missing, if another site is seen to serve, or if the archive is unreachable, read-only, outdated,
-damaged, under another key or without this cluster. After -deadline it exits with 4, and the nodes go on.
+The command exits with 0 when the nodes are ready, also if the data centre was open before. It exits with 5, and names
+the cause, if nodes are missing, if another data centre is seen to serve, or if the archive is unreachable, read-only,
+outdated, damaged, under another key or without this cluster. After -deadline it exits with 4, and the nodes go on.
 docs/operations/sites.md has the whole procedure. Flags may also be given as SESSNODE_NODE and so on.
 
 EXAMPLES
@@ -47,7 +48,7 @@ EXAMPLES
 		FlagSet: flags,
 	}, func(ctx context.Context, conn remote.Flags, asJSON bool) error {
 		if conn.OnlyNode() == "" {
-			return exit.Usagef("-node %s: name one node, of the site that is to serve", conn.Nodes)
+			return exit.Usagef("-node %s: name one node, of the data centre that is to serve", conn.Nodes)
 		}
 		result, err := openSite(ctx, std, conn, *isEmpty, deadline)
 		if err != nil {
@@ -99,9 +100,9 @@ func askOnce(ctx context.Context, conf client.Config, address, command, argument
 
 func printOpened(w io.Writer, r site.Result) error {
 	sources := map[site.Source]string{
-		site.FromArchive: "the site is open, with the sessions from the archive",
-		site.FromDisks:   "the site is open, with the sessions from its disks",
-		site.FromNothing: "the site is open, without sessions",
+		site.FromArchive: "the data centre is open, with the sessions from the archive",
+		site.FromDisks:   "the data centre is open, with the sessions from its disks",
+		site.FromNothing: "the data centre is open, without sessions",
 	}
 	fmt.Fprintln(w, cmp.Or(sources[r.Source], "nothing was changed, because the node is in an open cluster"))
 	if len(r.Writers) > 0 {

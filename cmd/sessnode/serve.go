@@ -41,8 +41,8 @@ seconds. Requests do not wait for that. Nodes that start with empty disks restor
 their number and names. A node that stops before the archive is up to date exits with an error. 'sessnode archive list'
 shows the contents. See docs/operations/persistence.md.
 
-Standby: with -has-standby, the nodes never start their cluster by themselves. They join the site that serves, or wait
-for 'sessnode open'. See docs/operations/sites.md.
+Standby: with -has-standby, the nodes never start their cluster by themselves. They join the data centre that serves, or
+wait for 'sessnode open'. See docs/operations/sites.md.
 
 Network partitions: with -split available, both sides keep serving. With -split guard, only a majority serves, and
 operations stay linearizable. docs/operations/partitions.md compares the two.

@@ -56,7 +56,7 @@ func TestWrongSitesAreRefusedOrNamed(t *testing.T) {
 		"site.zone=a/b":                        "zone",
 		"site.zone=" + strings.Repeat("a", 50): "may have 64 characters",
 		"zones.enabled=true":                   "choose one",
-		"replicas=3":                           "the number of nodes in all sites",
+		"replicas=3":                           "the number of nodes in all data centres",
 		"site.join=null":                       "set site.join",
 		"site.join={a b}":                      "join",
 		"networkPolicy.enabled=true":           "networkPolicy.sites",
@@ -67,7 +67,7 @@ func TestWrongSitesAreRefusedOrNamed(t *testing.T) {
 	}
 	text, err := template(t, "a", chart, withSites, "replicas=2,site.expect=4,settings.split=guard,expect=4,archive.directory.claim=a")
 	must(t, err)
-	for _, warning := range []string{"Add a third site", "expect has no effect", "the same directory in all sites"} {
+	for _, warning := range []string{"Add a third data centre", "expect has no effect", "the same directory in all data centres"} {
 		if !strings.Contains(text, warning) {
 			t.Errorf("there is no warning with %q", warning)
 		}

@@ -74,7 +74,7 @@ func (l *Log) yield(opening int64, to string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.hasYielded = true
-	return fmt.Errorf("%w, because the site of %s was opened without it", site.ErrRestart, to)
+	return fmt.Errorf("%w, because the data centre of %s was opened without it", site.ErrRestart, to)
 }
 
 // prepareSite carries out the gate's order. Without one, it prepares the disk for joining.
@@ -89,13 +89,13 @@ func (l *Log) prepareSite(ctx context.Context, isEmpty bool) error {
 	if l.order == nil {
 		return l.prepareWait()
 	}
-	l.log.Info("opening the site", "from", l.order.Source, "nodes", l.order.Nodes)
+	l.log.Info("opening the data centre", "from", l.order.Source, "nodes", l.order.Nodes)
 	err := l.carryOut(ctx)
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
 	gate.Refuse(err)
-	return fmt.Errorf("%w, because it cannot open the site: %w", site.ErrRestart, err)
+	return fmt.Errorf("%w, because it cannot open the data centre: %w", site.ErrRestart, err)
 }
 
 // judgeDisk keeps the files on the disk, or sets them aside if they have missed an opening. They would bring back the sessions that the
@@ -134,8 +134,8 @@ func (l *Log) judgeDisk(ctx context.Context) error {
 // warnSetAside reports files of an earlier opening. The node cannot tell whether the later one has restored their logouts, so it gives the
 // operator a time to compare.
 func (l *Log) warnSetAside(where string, opening int64) {
-	const message = "moved the disk's files aside, because they have missed an opening: they may lack logouts of the site that serves, " +
-		"and may have others that it lacks"
+	const message = "moved the disk's files aside, because they have missed an opening: they may lack logouts of the data centre " +
+		"that serves, and may have others that it lacks"
 	if opening <= site.FirstOpening {
 		l.log.Warn(message, "in", where, "remedy", "remove that directory when you do not need it")
 		return

@@ -149,6 +149,6 @@ func errUnwritable(err error) error {
 }
 
 func errStillRunning(logs []*entry) error {
-	return fmt.Errorf("the archive shows that the cluster is still running, with %s: stop that site, or name its nodes with -join",
+	return fmt.Errorf("the archive shows that the cluster is still running, with %s: stop that data centre, or name its nodes with -join",
 		strings.Join(nodesOf(logs), ", "))
 }

@@ -48,12 +48,12 @@ persistence:
 zones:
   enabled: false
 
-# These make the release one site of a cluster that also has nodes elsewhere. All sites need the same key and settings, and every node
-# must reach the IP address of every pod.
+# These make the release one data centre of a cluster that also has nodes elsewhere. All data centres need the same key and settings,
+# and every node must reach the IP address of every pod.
 site:
   zone: "" # This is the zone of all pods of this release. It is appended to the nodes' names, as in sessnode-0.east.
-  join: [] # These addresses lead to the other sites' nodes, such as 10.2.0.5, nodes.west.example.org:7946 or srv+NAME.
-  expect: 0 # With join, this replaces expect. It is the number of nodes in all sites, and must be the same in each.
+  join: [] # These addresses lead to the other data centres' nodes, such as 10.2.0.5, nodes.west.example.org:7946 or srv+NAME.
+  expect: 0 # With join, this replaces expect. It is the number of nodes in all data centres, and must be the same in each.
   keepNames: false # Set this in a release that has run without a zone, because a node refuses a volume written under another name.
 
 # The Redis API, at the Service NAME-redis. The password is a client key.
@@ -68,8 +68,8 @@ redis:
 tls:
   secret: "" # tls.crt, tls.key and ca.crt, see docs/operations/security.md
 
-# The cluster has a standby site, so its pods never start it by themselves. They join the site that serves, or wait for 'sessnode open'.
-# Set it at both sites, with an archive; see docs/operations/sites.md. site.join then needs no site.expect.
+# The cluster has a standby, so its pods never start it by themselves. They join the data centre that serves, or wait for 'sessnode open'.
+# Set it in both data centres, with an archive; see docs/operations/sites.md. site.join then needs no site.expect.
 hasStandby: false
 
 # At most one of these.
@@ -107,7 +107,7 @@ networkPolicy:
   enabled: false
   clients: [] # These may use sessions. The default is all pods of this namespace.
   monitoring: [] # These may reach port 7947, which needs a token. The default is all pods of all namespaces.
-  sites: [] # These are the nodes and clients of other sites, such as [{ipBlock: {cidr: 10.2.0.0/16}}]. Port 7946 opens in both directions.
+  sites: [] # These are the nodes and clients of other data centres, such as [{ipBlock: {cidr: 10.2.0.0/16}}]. Port 7946 opens in both directions.
   extraIngress: []
   extraEgress: [] # In a service mesh, add its control plane.
 

@@ -101,7 +101,7 @@ func (r Request) give(ctx context.Context, order Order, nodes []waiter) error {
 		err = forEach(nodes[1:], send)
 	}
 	if err != nil {
-		return fmt.Errorf("not all nodes have confirmed the order: run the command again to see whether the site opens: %w", err)
+		return fmt.Errorf("not all nodes have confirmed the order: run the command again to see whether the data centre opens: %w", err)
 	}
 	return nil
 }
@@ -130,7 +130,7 @@ func (r Request) awaitReady(ctx context.Context, nodes []waiter) error {
 		progress := nodes[unready].Name + ": " + nodes[unready].state.Reason
 		r.Report(progress)
 		if !sleep.For(ctx, pollEvery) {
-			return fmt.Errorf("the site is not ready yet, and its nodes go on: %s: %w", progress, ctx.Err())
+			return fmt.Errorf("the data centre is not ready yet, and its nodes go on: %s: %w", progress, ctx.Err())
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrRefused is wrapped by the errors that say why a site is not opened.
-var ErrRefused = errors.New("the site is not opened")
+var ErrRefused = errors.New("the data centre is not opened")
 
 func refuse(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrRefused, fmt.Sprintf(format, args...))
@@ -30,7 +30,7 @@ func checkNodes(nodes []waiter) error {
 		case !s.HasStandby:
 			return refuse("%s runs without -has-standby: give all nodes that setting", n.Name)
 		case s.Rival != "":
-			return refuse("%s reaches %s, which still serves: stop the nodes of that site", n.Name, s.Rival)
+			return refuse("%s reaches %s, which still serves: stop the nodes of that data centre", n.Name, s.Rival)
 		case len(nodes) < s.Expect:
 			return refuse("only %d of %d nodes have met (%s): if the others have just started, run the command again in a few seconds; "+
 				"otherwise start them or, if they are gone for good, run 'sessnode forget' or lower -expect",
@@ -81,7 +81,8 @@ func checkFinding(n waiter, nodes []waiter, isEmpty bool) error {
 	case f.Cluster != first.Cluster || f.Opening != first.Opening:
 		return refuse("%s finds other logs than the first node: give all nodes the same -archive and -archive-cluster", n.Name)
 	case n.state.Opening > cmp.Or(f.Opening, FirstOpening):
-		return refuse("%s knows of a later opening than the archive, which is therefore outdated: use the database of the site that served last", n.Name)
+		return refuse("%s knows of a later opening than the archive, which is therefore outdated: "+
+			"use the database of the data centre that served last", n.Name)
 	}
 	return nil
 }
@@ -110,8 +111,9 @@ func remedyForAbsence(nodes []waiter) string {
 	if len(outdated) > 0 {
 		preparation += ", empty the outdated disks of " + strings.Join(outdated, ", ")
 	}
-	return fmt.Sprintf("the disks of %s have sessions, which -empty would give up: to keep them if the archive is lost and no other site has "+
-		"served since, %s, start all without -has-standby, and set it again in a rolling restart", strings.Join(current, ", "), preparation)
+	return fmt.Sprintf("the disks of %s have sessions, which -empty would give up: to keep them if the archive is lost and no other "+
+		"data centre has served since, %s, start all without -has-standby, and set it again in a rolling restart",
+		strings.Join(current, ", "), preparation)
 }
 
 func namesOf(nodes []waiter) (names []string) {

@@ -38,7 +38,7 @@ func (s *Options) checkArchive(conf node.Config) error {
 	case s.archive == "":
 		return nil
 	case s.hasStandby && hostport.Port(conf.Listen) == "0":
-		return exit.Configf("-has-standby needs a fixed port, because a node restarts when its site is opened: choose one with -bind")
+		return exit.Configf("-has-standby needs a fixed port, because a node restarts when its data centre is opened: choose one with -bind")
 	case conf.Name == "" && hostport.Port(conf.Listen) == "0":
 		return cmp.Or(storage.CheckArchive(s.archive), exit.Configf("-archive needs a stable node name: set -name, or a fixed port with -bind"))
 	}

@@ -118,10 +118,10 @@ has configured, and because global values may be meant for other charts.
 - expect has no effect beside site.expect.
 {{- end }}
 {{- if and (eq (toString ($v.settings).split) "guard") $v.site.expect (ge (mul $v.replicas 2) (int $v.site.expect)) }}
-- This site has at least half of the nodes, so under guard the others stop serving without it. Add a third site.
+- This data centre has at least half of the nodes, so under guard the others stop serving without it. Add a third data centre.
 {{- end }}
 {{- if $v.archive.directory.claim }}
-- archive.directory.claim must be the same directory in all sites, or a restore finds only a part of the sessions.
+- archive.directory.claim must be the same directory in all data centres, or a restore finds only a part of the sessions.
 {{- end }}
 {{- end }}
 {{- if and $v.nameOverride $v.fullnameOverride }}

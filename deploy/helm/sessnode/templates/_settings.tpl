@@ -21,7 +21,7 @@
 - -zone={{ . }}
 {{- end }}
 {{- if include "sessnode.namesHaveZone" . }}
-- -name=$(POD_NAME).{{ .Values.site.zone }} # The pods of another site may have the same names.
+- -name=$(POD_NAME).{{ .Values.site.zone }} # The pods of another data centre may have the same names.
 {{- end }}
 {{- if and .Values.redis.enabled .Values.redis.plaintext }}
 - -redis=plain::6379

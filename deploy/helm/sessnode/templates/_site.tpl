@@ -1,9 +1,9 @@
-{{/* This is not empty if the nodes' names include the site's zone. */}}
+{{/* This is not empty if the nodes' names include the data centre's zone. */}}
 {{- define "sessnode.namesHaveZone" -}}
 {{- if and (.Values.site).zone (not (.Values.site).keepNames) }}true{{ end -}}
 {{- end -}}
 
-{{/* This refuses values with which the release would not form one cluster with the other sites. */}}
+{{/* This refuses values with which the release would not form one cluster with the other data centres. */}}
 {{- define "sessnode.checkSite" -}}
 {{- $site := .Values.site | default dict -}}
 {{- $policy := .Values.networkPolicy | default dict -}}
@@ -19,11 +19,11 @@
 {{- end -}}
 {{- if $site.join -}}
   {{- if not $site.zone -}}
-  {{- fail "site.join needs site.zone, which keeps the copies and the nodes' names of the sites apart: give each site its own" -}}
+  {{- fail "site.join needs site.zone, which keeps the copies and the nodes' names of the data centres apart: give each data centre its own" -}}
   {{- end -}}
   {{- if and (le (int $site.expect) (int .Values.replicas)) (not .Values.hasStandby) -}}
   {{- fail (printf "site.expect is %d, so the %d pods of this release could start a cluster of their own: %s" (int $site.expect)
-    (int .Values.replicas) "set site.expect to the number of nodes in all sites") -}}
+    (int .Values.replicas) "set site.expect to the number of nodes in all data centres") -}}
   {{- end -}}
   {{- if and $policy.enabled (not $policy.sites) -}}
   {{- fail "the NetworkPolicy would block the nodes of site.join: list their networks in networkPolicy.sites" -}}
