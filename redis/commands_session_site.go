@@ -12,8 +12,8 @@ import (
 const (
 	errNoSite protocol.Error = "ERR a site rule keeps users apart, so the command must say whose user this is: add the caller's key with " +
 		"CURRENT (KEEP in SESSION.LOGOUT), or the site's key prefix with SITE; nothing was changed"
-	errNoSiteRule protocol.Error = "ERR SITE needs a rule that keeps users apart: add -redis-rules 'site=PREFIX' to all nodes and proxies; " +
-		"nothing was changed"
+	errNoSiteRule protocol.Error = "ERR SITE needs a rule that keeps users apart: add -redis-rules 'site=PREFIX' to all nodes, and to " +
+		"each proxy that does not take its rules from the cluster, then restart the nodes and after them all proxies; nothing was changed"
 	errUnknownSite protocol.Error = "ERR the text after SITE is no prefix that a site rule matches: write it as it stands in the site's keys, " +
 		"up to where the rule ends; nothing was changed"
 )
