@@ -22,7 +22,7 @@
 // cluster's limit (90 days by default) fails with replica.ErrTooLarge.
 //
 // To show a flash message after a logout, restore MaxAge, add the message and save again. That begins a new session, which has only the
-// message. To save other values too, clear Session.Values before the logout.
+// message. To save other values too, or a message under another key than gorilla's default, clear Session.Values before the logout.
 //
 // To change the session id, for example at login, clear Session.ID before Save. The old id stops working at the same moment.
 //

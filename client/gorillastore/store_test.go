@@ -473,6 +473,53 @@ func TestFlashAfterOwnLogoutBeginsASession(t *testing.T) {
 	g.holds()
 }
 
+func TestNothingOutlivesOwnLogout(t *testing.T) {
+	addRole := func(s *sessions.Session) { s.Values["roles"] = append(s.Values["roles"].([]any), "guest") }
+	addFlash := func(s *sessions.Session) { s.AddFlash("Goodbye") }
+	addNotice := func(s *sessions.Session) { s.AddFlash("Goodbye", "notice") }
+	addBoth := func(s *sessions.Session) {
+		addRole(s)
+		addFlash(s)
+	}
+	replaceFlash := func(s *sessions.Session) {
+		s.Flashes()
+		addFlash(s)
+	}
+	admin := []any{"user", "ann", "roles", []any{"admin"}}
+	unread := []any{"user", "ann", "_flash", []any{"Your code is 1234"}}
+	goodbye := []any{"_flash", []any{"Goodbye"}}
+	for name, test := range map[string]struct {
+		stored      []any
+		afterLogout func(*sessions.Session)
+		wantErr     error
+		want        []any
+	}{
+		"changed list":            {admin, addRole, replica.ErrDestroyed, nil},
+		"changed list and flash":  {admin, addBoth, replica.ErrDestroyed, nil},
+		"changed only value":      {[]any{"roles", []any{"admin"}}, addRole, replica.ErrDestroyed, nil},
+		"flash under another key": {admin, addNotice, replica.ErrDestroyed, nil},
+		"no new flash":            {unread, func(*sessions.Session) {}, replica.ErrDestroyed, nil},
+		"unread flash":            {unread, addFlash, nil, goodbye},
+		"flash read after logout": {unread, replaceFlash, nil, goodbye},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newRig(t)
+			g.put(test.stored...)
+			q := g.begin()
+			q.s.Options.MaxAge = -1
+			if err := q.save(); err != nil {
+				t.Fatal(err)
+			}
+			q.s.Options.MaxAge = 60
+			test.afterLogout(q.s)
+			if err := q.save(); !errors.Is(err, test.wantErr) {
+				t.Errorf("save = %v, want %v", err, test.wantErr)
+			}
+			g.holds(test.want...)
+		})
+	}
+}
+
 // A handler ends the session before a login. Saving the new user without the value that has stayed the same would skip the second factor.
 func TestLoginAfterOwnLogoutIsSavedWholeOrFails(t *testing.T) {
 	for name, test := range map[string]struct {
