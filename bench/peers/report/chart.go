@@ -44,7 +44,7 @@ func (r *Results) Draw(w io.Writer, b Bars, modes []Label) error {
 		if longest > 0 {
 			width = (chartWidth - labelWidth - 90) * value / longest
 		}
-		fmt.Fprintf(&s, `<text x="%d" y="%d" text-anchor="end">%s</text>`+"\n", labelWidth-8, y+15, html.EscapeString(strings.TrimPrefix(row.mode.Text, "the same, ")))
+		fmt.Fprintf(&s, `<text x="%d" y="%d" text-anchor="end">%s</text>`+"\n", labelWidth-8, y+15, html.EscapeString(row.mode.Text))
 		fmt.Fprintf(&s, `<rect x="%d" y="%d" width="%.1f" height="%d" fill="%s"/>`+"\n", labelWidth, y, math.Max(width, 1), barHeight, colour)
 		fmt.Fprintf(&s, `<text x="%.1f" y="%d">%s</text>`+"\n", labelWidth+width+6, y+15, html.EscapeString(b.Format(value)))
 	}

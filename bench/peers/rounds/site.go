@@ -147,7 +147,8 @@ func (p Plan) siteOn(ctx context.Context, modes []siteMode, w siteWorkload, keep
 }
 
 // warmSites loads the setups in turns. The slack runs out by the clock, so all setups that have one share the longest of their
-// warm-ups. The baselines join them at the end.
+// warm-ups. The baselines join them at the end. A setup that shares its warm-up writes its sessions less often than it would alone, so
+// more of its reads must be replicated. This errs against sessnode.
 func (p Plan) warmSites(ctx context.Context, modes []siteMode, sites []*site) error {
 	var span time.Duration
 	for _, m := range modes {

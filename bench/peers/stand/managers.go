@@ -15,6 +15,9 @@ import (
 
 // Managers returns the session managers that are compared in Tomcat, sessnode's first. Their stands are [Tomcats], and need
 // Options.Tomcats. They accept HTTP over IPv6 and use IPv4 among themselves, so that the kernel counts the two kinds of traffic apart.
+//
+// Only sessnode's traffic is encrypted. Tomcat 10.1.59 calls setNew(false) in every request, and its own managers replicate that call, so
+// they send a message for reads too.
 func Managers() []Product {
 	const channel = "static members in place of multicast, and poolSize 200, a sender for each request thread"
 	return []Product{

@@ -24,17 +24,18 @@ func pageTimes(s *sheet) {
 		workloads = append(workloads, app.Name)
 	}
 	s.text.WriteString("\nThe next table has the medians of only the pages that write. With `WAIT 1`, Redis also waits for its second copy.\n\n")
-	s.besideWaiting("A page that writes", report.WriteP50, format.Duration)
+	writingPages(s)
 	s.roundTrips(workloads)
 }
 
-// besideWaiting writes a table that compares each application with itself on a Redis that waits for its replica.
-func (s *sheet) besideWaiting(title, figure string, show func(float64) string) {
-	s.head(title, "Redis", "Redis with `WAIT 1`", "sessnode", "Relative to Redis with `WAIT 1`")
+// writingPages compares each application with itself on a Redis that waits for its replica.
+func writingPages(s *sheet) {
+	s.head("A page that writes", "Redis", "Redis with `WAIT 1`", "sessnode", "Relative to Redis with `WAIT 1`")
 	for _, app := range pages.Apps() {
-		waiting := s.compared(pages.WaitingRedis, app.Name, figure)
-		ours := s.compared(pages.Sessnode, app.Name, figure)
-		s.row(app.Text, show(s.compared(pages.Redis, app.Name, figure)), show(waiting), show(ours), times(ours/waiting))
+		plain := s.compared(pages.Redis, app.Name, report.WriteP50)
+		waiting := s.compared(pages.WaitingRedis, app.Name, report.WriteP50)
+		ours := s.compared(pages.Sessnode, app.Name, report.WriteP50)
+		s.row(app.Text, format.Duration(plain), format.Duration(waiting), format.Duration(ours), times(ours/waiting))
 	}
 }
 
@@ -60,33 +61,23 @@ func parallelRequests(s *sheet) {
 }
 
 func pageRates(s *sheet) {
-	s.head("Application", "Pages/s on Redis", "Pages/s on sessnode", "Relative to Redis", "Redis's CPU time per page", "sessnode's CPU time per page")
+	s.head("Application", "Pages/s on Redis", "Pages/s on sessnode", "Relative to Redis", "Relative to Redis with `WAIT 1`",
+		"Redis's CPU time per page", "sessnode's CPU time per page")
 	for _, app := range pages.Apps() {
-		s.row(slices.Concat([]string{app.Text}, s.relative(app.Name, report.Rate, format.Whole), s.onBoth(app.Name, report.ServerCPU, format.Duration))...)
+		overWaiting := s.compared(pages.Sessnode, app.Name, report.Rate) / s.compared(pages.WaitingRedis, app.Name, report.Rate)
+		rates := append(s.relative(app.Name, report.Rate, format.Whole), times(overWaiting))
+		s.row(slices.Concat([]string{app.Text}, rates, s.onBoth(app.Name, report.ServerCPU, format.Duration))...)
 	}
-	s.text.WriteString("\n")
-	s.besideWaiting("Pages/s", report.Rate, format.Whole)
 }
 
 func sharedConnection(s *sheet) {
-	for i, roundTrip := range pages.RoundTrips {
-		if i > 0 {
-			s.text.WriteString("\n")
-		}
-		place := fmt.Sprintf("%g ms away", roundTrip.Seconds()*1000)
-		if roundTrip == 0 {
-			place = "On loopback"
-		}
-		s.head(place, "Requests/s on Redis", "Requests/s on sessnode", "Relative to Redis")
-		var workloads []string
-		for _, t := range pages.Traffics() {
-			s.row(append([]string{t.Text}, s.relative(t.At(roundTrip), report.Rate, format.Whole)...)...)
-			workloads = append(workloads, t.At(roundTrip))
-		}
-		if roundTrip > 0 {
-			s.roundTrips(workloads)
-		}
+	s.head("Client", "Requests/s on Redis", "Requests/s on sessnode", "Relative to Redis")
+	var workloads []string
+	for _, t := range pages.Traffics() {
+		s.row(append([]string{t.Text}, s.relative(t.Name, report.Rate, format.Whole)...)...)
+		workloads = append(workloads, t.Name)
 	}
+	s.roundTrips(workloads)
 }
 
 // onBoth returns a cell with the figure of each store.

@@ -14,31 +14,31 @@ func TestWriteReplacesOnlyWhatWasMeasured(t *testing.T) {
 	root, dir := copyPage(t), t.TempDir()
 	before := read(t, root, pageFile)
 	for _, rate := range []float64{1111, 2222} {
-		must(t, sitePart(rate).Save(dir, Site))
+		must(t, nodesPart(rate).Save(dir, Nodes))
 		must(t, Write(root, dir))
 	}
 	got := read(t, root, pageFile)
-	site, rest := section(t, got, Site)
-	for _, want := range []string{"commit abc (2 cores)", "Go client | 2,222 | 2.22 × |", "Go client, 3 of the requests failed"} {
-		if !strings.Contains(site, want) {
-			t.Errorf("the section lacks %q:\n%s", want, site)
+	text, rest := section(t, got, Nodes)
+	for _, want := range []string{"commit abc (2 cores)", "| 9 | 2,222 | 900 µs | 3.00 × |", "Go client, 4 of the requests failed"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the section lacks %q:\n%s", want, text)
 		}
 	}
-	if _, want := section(t, before, Site); rest != want || strings.Contains(site, "1,111") {
+	if _, want := section(t, before, Nodes); rest != want || strings.Contains(text, "1,111") {
 		t.Errorf("the page has changed elsewhere, or keeps figures of the earlier run:\n%s", got)
-	}
-	if chart := read(t, root, filepath.Join(chartsDir, report.SiteChart)); !strings.Contains(chart, "2,222") {
-		t.Errorf("the chart lacks the rate:\n%s", chart)
 	}
 }
 
 func TestEachSectionNamesItsOwnRun(t *testing.T) {
 	root, dir := copyPage(t), t.TempDir()
-	must(t, sitePart(1111).Save(dir, Site))
+	must(t, nodesPart(1111).Save(dir, Nodes))
 	must(t, pageTimesPart().Save(dir, PageTimes))
 	must(t, Write(root, dir))
+	if chart := read(t, root, filepath.Join(chartsDir, pageTimesChart)); !strings.Contains(chart, "2.50 ms") {
+		t.Errorf("the chart lacks the median:\n%s", chart)
+	}
 	for part, wants := range map[string][]string{
-		Site: {"commit abc (2 cores)"},
+		Nodes: {"commit abc (2 cores)"},
 		PageTimes: {
 			"commit def (8 cores)", "It was quick.", "| Django | 2.00 ms | 2.50 ms | 1.25 × |", "540 µs to Redis and 560 µs to",
 			"| Django | 2.10 ms | 3.00 ms | 3.30 ms | 1.10 × |",
@@ -54,20 +54,20 @@ func TestEachSectionNamesItsOwnRun(t *testing.T) {
 }
 
 func TestWriteKeepsASectionWithoutUsableResults(t *testing.T) {
-	trial := sitePart(1111)
+	trial := nodesPart(1111)
 	trial.Commit = ""
 	for _, c := range []struct {
 		saved       Part
 		named, want string
 	}{
-		{trial, Site, "a trial"},
-		{Part{Commit: "abc"}, Site, "the results lack"},
-		{sitePart(1111), Memory, "PARTS=memory"},
-		{sitePart(1111), "sight", `no part "sight"`},
+		{trial, Nodes, "a trial"},
+		{Part{Commit: "abc"}, Nodes, "the results lack"},
+		{nodesPart(1111), Memory, "PARTS=memory"},
+		{nodesPart(1111), "notes", `no part "notes"`},
 	} {
 		root, dir := copyPage(t), t.TempDir()
 		before := read(t, root, pageFile)
-		must(t, c.saved.Save(dir, Site))
+		must(t, c.saved.Save(dir, Nodes))
 		if err := Write(root, dir, c.named); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("got %v, want an error that says %q", err, c.want)
 		}
@@ -107,15 +107,12 @@ func pageTimesPart() Part {
 	return p
 }
 
-// sitePart returns results in which the Go client has the given rate and three failures, and the other setups have a rate of 1,000.
-func sitePart(rate float64) Part {
+// nodesPart returns results in which each cluster has the given rate, one failure, and 100 µs of CPU time for each node.
+func nodesPart(rate float64) Part {
 	p := Part{Commit: "abc", Machine: "2 cores"}
-	for _, m := range siteSetups {
-		f := report.Figures{report.Rate: 1000, report.Sessions: 1, report.P99: 1, report.ServerCPU: 1, report.Bytes: 1, report.ResidentBytes: 1}
-		if m == goClient {
-			f[report.Rate], f[report.Failed] = rate, 3
-		}
-		p.Comparison.Add(m.Name, report.Site, f)
+	for _, count := range report.NodeCounts {
+		f := report.Figures{report.Rate: rate, report.CPU: 100 * float64(count), report.Bytes: 1, report.P50: 1, report.Failed: 1}
+		p.Comparison.Add(goClient.Name, report.Nodes(count), f)
 	}
 	return p
 }

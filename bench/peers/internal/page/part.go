@@ -20,16 +20,9 @@ const (
 	Parallel  = "parallel"
 	Pages     = "pages"
 	Shared    = "shared"
-	Failover  = "failover"
-	Site      = "site"
 	Nodes     = "nodes"
-	Requests  = "requests"
+	Failover  = "failover"
 	Memory    = "memory"
-	Disks     = "disks"
-	Blackout  = "blackout"
-	Limit     = "limit"
-	Scripts   = "scripts"
-	Tomcat    = "tomcat"
 )
 
 // Part holds the results of either a comparison or a scenario.
@@ -68,11 +61,11 @@ func readPart(dir, name string) (p Part, err error) {
 
 // shownVersion matches the versions that the page names, without the details of their builds.
 var shownVersion = regexp.MustCompile(
-	`^(go|Redis server v=|Apache Tomcat/|(openjdk|Node\.js|PHP|phpredis|Django|ioredis|Lettuce|Spring Session) )\d[\d.]*`)
+	`^(go|Redis server v=|(openjdk|Node\.js|PHP|phpredis|Django|ioredis|Lettuce|Spring Session) )\d[\d.]*`)
 
 // origin returns the paragraph that says where the part's figures come from.
 func (p Part) origin() string {
-	names := strings.NewReplacer("go1", "Go 1", "server v=", "", "Apache Tomcat/", "Tomcat ", "openjdk", "OpenJDK")
+	names := strings.NewReplacer("go1", "Go 1", "server v=", "", "openjdk", "OpenJDK")
 	var versions []string
 	for _, line := range p.Comparison.Versions {
 		if version := shownVersion.FindString(line); version != "" {

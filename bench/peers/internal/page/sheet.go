@@ -64,15 +64,13 @@ func (s *sheet) scenarioErrors() {
 	}
 }
 
-// comparisonErrors names the setups in which requests went wrong. A commit that reached too few copies counts as failed.
-func (s *sheet) comparisonErrors(setups ...report.Label) {
-	for _, setup := range setups {
-		var failed, wrong float64
-		for _, f := range s.Comparison.Modes[setup.Name] {
-			failed, wrong = failed+f[report.Failed]+f[report.Short], wrong+f[report.Wrong]
-		}
-		s.warn(setup.Text, failed, wrong)
+// comparisonErrors says so if requests of a setup went wrong. A commit that reached too few copies counts as failed.
+func (s *sheet) comparisonErrors(setup report.Label) {
+	var failed, wrong float64
+	for _, f := range s.Comparison.Modes[setup.Name] {
+		failed, wrong = failed+f[report.Failed]+f[report.Short], wrong+f[report.Wrong]
 	}
+	s.warn(setup.Text, failed, wrong)
 }
 
 // warn writes the counts of errors, and reports whether there were any.
