@@ -67,6 +67,9 @@ func (c *Core) adoptClaim(now replica.Instant, from replica.Boot, claim replica.
 			return false
 		}
 	}
+	if !s.claim.Holds(claim.Primary) {
+		s.keepLearntCopy(fx)
+	}
 	before := s.claim
 	promised := s.agreement.promise.candidate
 	c.setClaim(now, s, claim)

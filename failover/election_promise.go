@@ -83,12 +83,9 @@ func (c *Core) primaryMayServe(now replica.Instant, primary replica.Boot) bool {
 	return primary == c.Self() || c.mayHoldLease(now, primary)
 }
 
-// makePromise promises a slot to a candidate. If that is no replica, all replicas are gone, and a learner's complete copy becomes a stale
-// replica. Suppose that A has copied a slot to B, and crashes before B has the claim that makes it a backup. Without this rule, C would open
-// the slot empty although B has its sessions.
 func (c *Core) makePromise(now replica.Instant, s *slot, to replica.Boot, fx *replica.Effects) {
-	if s.data.Learnt() && !s.claim.Holds(to) {
-		s.data.Retire(s.claim, fx)
+	if !s.claim.Holds(to) {
+		s.keepLearntCopy(fx)
 	}
 	s.agreement.promise = promise{candidate: to, expiresAt: now.Mono + c.cfg.promiseFor()}
 	c.fencing.promisesUntil = max(c.fencing.promisesUntil, s.agreement.promise.expiresAt)

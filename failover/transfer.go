@@ -248,11 +248,28 @@ func (c *Core) transferRefused(now replica.Instant, slot uint32, learner replica
 	})
 }
 
-// dropAbandonedLearner drops an incomplete copy when chunks have stopped coming: the primary gave the transfer up,
-// and its message was lost.
-func (c *Core) dropAbandonedLearner(now replica.Instant, s *slot) {
-	if s.data.Role() == replica.Learner && now.Mono-s.incoming.receivedAt > 2*c.cfg.transferTimeout() {
+// endAbandonedLearner ends a transfer when chunks have stopped coming: the primary has failed, or it gave the transfer up and its
+// message was lost.
+func (c *Core) endAbandonedLearner(now replica.Instant, s *slot, fx *replica.Effects) {
+	isAbandoned := s.data.Role() == replica.Learner && now.Mono-s.incoming.receivedAt > 2*c.cfg.transferTimeout()
+	if !isAbandoned {
+		return
+	}
+	if s.lostSince != 0 {
+		s.keepLearntCopy(fx)
+	}
+	if s.data.Role() == replica.Learner {
 		s.data.Drop()
+	}
+}
+
+// keepLearntCopy turns a learner's complete copy into a stale replica, because no replica of its claim continues the slot.
+//
+// Suppose that A has copied a slot to B, and crashes before B has the claim that makes it a backup. Without this rule, C would open the
+// slot empty, and B would drop the only copy of its sessions.
+func (s *slot) keepLearntCopy(fx *replica.Effects) {
+	if s.data.Learnt() {
+		s.data.Retire(s.claim, fx)
 	}
 }
 

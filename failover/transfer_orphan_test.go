@@ -1,0 +1,59 @@
+package failover_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// orphanLearner kills the backup of a slot in a cluster of three, and its primary as soon as the third node has a complete copy.
+func (w *world) orphanLearner(slot uint32) (learner, primary *simNode) {
+	claim := w.nodes["n1"].core.Claim(slot)
+	isSpare := func(name string) bool { return !claim.Holds(w.nodes[name].self.Boot) }
+	learner = w.nodes[w.names[slices.IndexFunc(w.names, isSpare)]]
+	primary = w.boots[claim.Primary]
+	w.kill(w.boots[claim.Backups[0]].name, 100*time.Millisecond)
+	for end := w.now + 10*time.Second; w.now < end && !learner.core.Copies(slot); {
+		w.run(50 * time.Microsecond)
+	}
+	w.kill(primary.name, 100*time.Millisecond)
+	w.run(time.Second)
+	if learner.core.Role(slot) != replica.Learner {
+		w.fail("%s is no learner\n%s", learner.name, w.describe(slot))
+	}
+	return learner, primary
+}
+
+func TestSlotContinuesFromItsLearner(t *testing.T) {
+	const id = "session-7"
+	for name, meanwhile := range map[string]func(w *world, learner *simNode, slot uint32){
+		"at once":                    func(*world, *simNode, uint32) {},
+		"after the transfer's limit": func(w *world, _ *simNode, _ uint32) { w.run(10 * time.Second) },
+		"after a rival claim": func(w *world, learner *simNode, slot uint32) {
+			rival := replica.Claim{Slot: slot, Epoch: learner.core.Claim(slot).Epoch + 5, Primary: 77, Seen: 1}
+			w.step(learner, func(now replica.Instant, fx *replica.Effects) {
+				learner.core.Receive(now, rival.Primary, &replica.Claims{Claims: []replica.Claim{rival}}, fx)
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			// With minMembers, the learner starts no election for an empty slot while it is alone.
+			w := formed(t, worldConfig{seed: 1, nodes: 3, slots: 8, backups: 1, expect: 3, minMembers: 2, multipleDeaths: true})
+			w.createAndWait(id)
+			slot := replica.SlotOf(id, w.cfg.slots)
+			learner, primary := w.orphanLearner(slot)
+			meanwhile(w, learner, slot)
+			w.restart(primary.name)
+			w.run(10 * time.Second)
+			servesSession := func(name string) bool {
+				n := w.nodes[name]
+				return w.serves(n, slot) && n.core.Newest(slot, keyOf(id)) != nil
+			}
+			if !slices.ContainsFunc(w.up(), servesSession) {
+				t.Errorf("no node serves %s:\n%s", id, w.describe(slot))
+			}
+		})
+	}
+}
