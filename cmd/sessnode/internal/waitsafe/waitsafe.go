@@ -223,6 +223,9 @@ func whyNodeUnsafe(s node.Status) string {
 	if !s.Ready {
 		return "is not ready: " + s.Reason
 	}
+	if s.Store != nil && s.Store.Unread > 0 { // The disk may have logouts that no other member has.
+		return fmt.Sprintf("has yet to read %s from its disk", display.Count(s.Store.Unread, "slot"))
+	}
 	return ""
 }
 

@@ -30,6 +30,7 @@ func TestWhyUnsafe(t *testing.T) {
 		{"sole", func(s *node.Status) { s.Slots.Sole = 4 }, "n2 knows 4 slots with a single copy"},
 		{"differs", func(s *node.Status) { s.Held.Differing = 2 }, "n2 is repairing 2 backups"},
 		{"to be merged", func(s *node.Status) { s.Held.Holder = 5 }, "n2 holds 5 slots whose sessions are still to be merged"},
+		{"to be read", func(s *node.Status) { s.Store = &node.StoreStatus{Unread: 7} }, "n2 has yet to read 7 slots from its disk"},
 		{"being filled", func(s *node.Status) { s.Progress.Restoring = 6 }, "n2 is restoring 6 missing copies"},
 		{"all voters", func(s *node.Status) { s.Guard = &node.GuardStatus{Voters: []string{"n1", "n2"}} }, ""},
 		{"a bare majority", func(s *node.Status) { s.Guard = &node.GuardStatus{Voters: []string{"n1", "n2", "n3"}} },
