@@ -57,6 +57,7 @@ func TestReplayOfRareHistories(t *testing.T) {
 		"a read repair comes from a node whose monotonic clock is ahead":             445960718,
 		"the only replica crashes before its learner has the claim that names it":    826936349,
 		"a learner hears of a rival claim just before it is named as a backup":       826936852,
+		"one side expires a session before the other has promoted its copy":          252856406,
 	} {
 		if v := replay(t, seed, 20_000, false).violation; v != nil {
 			t.Errorf("%s: %s", history, v.text)

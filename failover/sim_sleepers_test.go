@@ -25,7 +25,9 @@ type idleSession struct {
 	tried   time.Duration // last access that may have counted
 	delayed time.Duration // the longest time for which a copy was on its way to a node
 	expired int
-	slides  bool // It has a TTL that slides in place of an idle timeout.
+	// expiredInSplitAt is the time of the first expiry if some nodes could not reach each other then, or zero.
+	expiredInSplitAt time.Duration
+	slides           bool // It has a TTL that slides in place of an idle timeout.
 	// exactUnder is the claim under which the last access was answered. It is zero once a stale replica has offered its sessions.
 	exactUnder replica.Claim
 }
@@ -168,8 +170,13 @@ func (w *world) checkExpired(n *simNode, e replica.Event) {
 	if !w.excuses("never expires early", !isIntact && !w.faults.areOfHosts) {
 		w.checkAge(n, e.Key, s)
 	}
-	if w.excuses("expires once", !isIntact) { // Each side of a partition expires sessions separately.
+	// Each side of a partition expires sessions separately, and one may do so before the other has promoted its copy.
+	hasExpiredOnOneSide := s.expiredInSplitAt != 0 && w.wasDividedSince(e.Slot, s.expiredInSplitAt)
+	if w.excuses("expires once", !isIntact || hasExpiredOnOneSide) {
 		return
+	}
+	if w.isSplit() && !w.check.strict {
+		s.expiredInSplitAt = w.now
 	}
 	s.expired++
 	if s.expired > 1 {
