@@ -2,6 +2,7 @@ package failover_test
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/replica"
@@ -25,7 +26,7 @@ type idleSession struct {
 	tried   time.Duration // last access that may have counted
 	delayed time.Duration // the longest time for which a copy was on its way to a node
 	expired int
-	// expiredInSplitAt is the time of the first expiry if some nodes could not reach each other then, or zero.
+	// expiredInSplitAt is the time of the first expiry if a node on another side of a partition had a live copy then, or zero.
 	expiredInSplitAt time.Duration
 	slides           bool // It has a TTL that slides in place of an idle timeout.
 	// exactUnder is the claim under which the last access was answered. It is zero once a stale replica has offered its sessions.
@@ -175,11 +176,20 @@ func (w *world) checkExpired(n *simNode, e replica.Event) {
 	if w.excuses("expires once", !isIntact || hasExpiredOnOneSide) {
 		return
 	}
-	if w.isSplit() && !w.check.strict {
+	if !w.check.strict && w.livesOnOtherSide(n, e) {
 		s.expiredInSplitAt = w.now
 	}
 	s.expired++
 	if s.expired > 1 {
 		w.fail("%s expires again, on %s", e.Key.ID, n.name)
 	}
+}
+
+// livesOnOtherSide reports whether a node that n cannot reach has a live copy of an event's session.
+func (w *world) livesOnOtherSide(n *simNode, e replica.Event) bool {
+	return slices.ContainsFunc(w.up(), func(name string) bool {
+		isReachable := name == n.name || w.connected(n.name, name) || w.connectedByThird(n.name, name)
+		v := w.nodes[name].core.Newest(e.Slot, e.Key)
+		return !isReachable && v != nil && v.Ending == replica.Alive
+	})
 }
