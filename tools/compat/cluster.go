@@ -80,11 +80,12 @@ func buy(shop *process) (string, error) {
 
 // documentFacts records the fields, with their types, of what commands print with -json.
 func (b *binary) documentFacts(all facts, addr, app, id string) error {
-	for _, command := range [][]string{
-		{"status"}, {"members"}, {"slots"}, {"top"}, {"conflicts"}, {"get", "-app", app, id},
-	} {
-		args := append(command[:1:1], "-json", "-node", addr, "-key-file", "cluster.key")
-		out, err := b.must(append(args, command[1:]...)...)
+	get := []string{"get", "-app", app, id}
+	if err := b.topFacts(all, addr, get); err != nil {
+		return err
+	}
+	for _, command := range [][]string{{"status"}, {"members"}, {"slots"}, {"conflicts"}, get} {
+		out, err := b.askForJSON(addr, command...)
 		if err != nil {
 			return err
 		}
@@ -97,6 +98,33 @@ func (b *binary) documentFacts(all facts, addr, app, id string) error {
 		return err
 	}
 	return fieldFacts(all, "ring -json", out)
+}
+
+// topFacts records the fields of top. Its lists have only what was used in the last seconds, so the request is repeated until it is in both.
+func (b *binary) topFacts(all facts, addr string, request []string) error {
+	return await(func() error {
+		if _, err := b.askForJSON(addr, request...); err != nil {
+			return err
+		}
+		out, err := b.askForJSON(addr, "top")
+		if err != nil {
+			return err
+		}
+		var top struct{ Sessions, Slots []any }
+		if err := json.Unmarshal([]byte(out), &top); err != nil {
+			return err
+		}
+		if len(top.Sessions) == 0 || len(top.Slots) == 0 {
+			return fmt.Errorf("top lists no session or no slot: %s", out)
+		}
+		return fieldFacts(all, "top -json", out)
+	})
+}
+
+// askForJSON runs a command against a node, with -json.
+func (b *binary) askForJSON(addr string, command ...string) (string, error) {
+	args := []string{command[0], "-json", "-node", addr, "-key-file", "cluster.key"}
+	return b.must(append(args, command[1:]...)...)
 }
 
 func fieldFacts(all facts, name, document string) error {
