@@ -43,31 +43,47 @@ type safety struct {
 // limits the wait.
 func Wait(ctx context.Context, std *display.Streams, conn remote.Flags, asJSON bool) error {
 	limit := conn.Timeout
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, exit.ErrNotInTime)
-	defer cancel()
 	conn.Timeout = min(limit, remote.PollTimeout)
 	cluster := &checker{conn: conn}
 	defer cluster.close()
 	progress := std.Notice("waiting until it is safe to stop a node")
 	defer progress.End()
-	started := time.Now()
 	asked := sync.OnceFunc(std.Waiting("waiting for an answer from " + conn.Nodes + remedy(conn)))
+	check := func(ctx context.Context) (safety, error) {
+		defer asked()
+		return cluster.check(ctx)
+	}
+	result, err := poll(ctx, limit, check, progress.Show)
+	if err != nil {
+		return err
+	}
+	progress.End()
+	return display.Print(std.Out, result, asJSON, printSafety)
+}
+
+// poll repeats a check until its result is safe, and shows the reasons to wait. A check that the limit cuts short finds even healthy
+// members silent, so it does not replace an earlier reason.
+func poll(ctx context.Context, limit time.Duration, check func(context.Context) (safety, error), show func(string)) (safety, error) {
+	started := time.Now()
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, exit.ErrNotInTime)
+	defer cancel()
+	var waiting string
 	for {
-		result, err := cluster.check(ctx)
-		asked()
-		result.Seconds = time.Since(started).Seconds()
+		result, err := check(ctx)
+		took := time.Since(started)
+		wasCutShort := took >= limit // A request's own timer may fire just before that of ctx.
 		switch {
 		case err != nil && ctx.Err() == nil:
-			return err
+			return safety{}, err
 		case err == nil && result.Safe:
-			progress.End()
-			return display.Print(std.Out, result, asJSON, printSafety)
-		case err == nil:
-			cluster.last = result
-			progress.Show(result.Waiting)
+			result.Seconds = took.Seconds()
+			return result, nil
+		case err == nil && (!wasCutShort || waiting == ""):
+			waiting = result.Waiting
+			show(waiting)
 		}
 		if !sleep.For(ctx, remote.PollEvery) {
-			return cluster.timedOut(ctx, limit)
+			return safety{}, timedOut(ctx, limit, waiting)
 		}
 	}
 }
@@ -78,11 +94,11 @@ func remedy(conn remote.Flags) string {
 }
 
 // timedOut returns the error for a wait that was ended.
-func (k *checker) timedOut(ctx context.Context, limit time.Duration) error {
+func timedOut(ctx context.Context, limit time.Duration, waiting string) error {
 	if !errors.Is(context.Cause(ctx), exit.ErrNotInTime) {
 		return ctx.Err()
 	}
-	waiting := cmp.Or(k.last.Waiting, "no node has answered")
+	waiting = cmp.Or(waiting, "no node has answered")
 	return exit.Explain(exit.ErrNotInTime, "not safe within %v: %s: see 'sessnode status', or wait longer with -deadline", limit, waiting)
 }
 
@@ -90,7 +106,6 @@ func (k *checker) timedOut(ctx context.Context, limit time.Duration) error {
 type checker struct {
 	conn   remote.Flags
 	client *client.Client // nil until a node has answered
-	last   safety         // last result
 
 	missing []string  // members missing at the last check
 	since   time.Time // start of the time during which exactly these were missing

@@ -1,9 +1,14 @@
 package waitsafe
 
 import (
+	"context"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
+	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -88,5 +93,32 @@ func TestWhyMissing(t *testing.T) {
 		if got := a.whyMissing(now, c.missing); got != c.want {
 			t.Errorf("missing %v: got %q, want %q", c.missing, got, c.want)
 		}
+	}
+}
+
+func TestDeadlineDoesNotBlameHealthyMembers(t *testing.T) {
+	const answerTime = 100 * time.Millisecond
+	check := func(ctx context.Context) (safety, error) {
+		if !sleep.For(ctx, answerTime) {
+			return safety{Waiting: "n1, n2: no answer"}, nil
+		}
+		return safety{Waiting: "n2 is still draining"}, nil
+	}
+	for _, c := range []struct {
+		when  string
+		limit time.Duration
+		want  string
+	}{
+		{"during the first check", answerTime / 2, "n1, n2: no answer"},
+		{"between two checks", answerTime + remote.PollEvery/2, "n2 is still draining"},
+		{"during a later check", answerTime + remote.PollEvery + answerTime/2, "n2 is still draining"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var shown string
+			_, err := poll(t.Context(), c.limit, check, func(reason string) { shown = reason })
+			if err == nil || !strings.Contains(err.Error(), c.want) || shown != c.want {
+				t.Errorf("a deadline %s: got %v after showing %q, want %q", c.when, err, shown, c.want)
+			}
+		})
 	}
 }
