@@ -32,9 +32,10 @@ func TestEverySuiteRuns(t *testing.T) {
 		}
 	}
 	suites := []string{"format", "vet", "modules", "lint-main", "lint-nested", "cross", "test", "race-in-process", "race-processes", "fuzz", "vuln",
-		"compat-api", "compat-jars", "compat-charts", "stored-java-sessions", "chaos-ci", "chaos-guard", "chaos-mutants"}
+		"compat-api", "compat-jars", "compat-charts", "stored-java-sessions", "chaos-ci", "chaos-guard", "chaos-mutants",
+		"java-unit-run", "java-sites-run"}
 	for _, target := range regexp.MustCompile(`(?m)^([a-z-]+-test):`).FindAllStringSubmatch(string(makefile), -1) {
-		runsElsewhere := target[1] == "stored-data-test" || // CI runs its two parts.
+		runsElsewhere := target[1] == "stored-data-test" || target[1] == "java-test" || // CI runs their parts.
 			target[1] == "install-test" // release-test ends with it.
 		if !runsElsewhere {
 			suites = append(suites, target[1])
