@@ -8,8 +8,8 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// orphanLearner kills the backup of a slot in a cluster of three, and its primary as soon as the third node has a complete copy.
-func (w *world) orphanLearner(slot uint32) (learner, primary *simNode) {
+// fillLearner kills the backup of a slot in a cluster of three, and returns as soon as the third node has a complete copy.
+func (w *world) fillLearner(slot uint32) (learner, primary *simNode) {
 	claim := w.nodes["n1"].core.Claim(slot)
 	isSpare := func(name string) bool { return !claim.Holds(w.nodes[name].self.Boot) }
 	learner = w.nodes[w.names[slices.IndexFunc(w.names, isSpare)]]
@@ -18,6 +18,12 @@ func (w *world) orphanLearner(slot uint32) (learner, primary *simNode) {
 	for end := w.now + 10*time.Second; w.now < end && !learner.core.Copies(slot); {
 		w.run(50 * time.Microsecond)
 	}
+	return learner, primary
+}
+
+// orphanLearner kills the primary of a slot before its complete learner has become a backup.
+func (w *world) orphanLearner(slot uint32) (learner, primary *simNode) {
+	learner, primary = w.fillLearner(slot)
 	w.kill(primary.name, 100*time.Millisecond)
 	w.run(time.Second)
 	if learner.core.Role(slot) != replica.Learner {
@@ -26,17 +32,34 @@ func (w *world) orphanLearner(slot uint32) (learner, primary *simNode) {
 	return learner, primary
 }
 
+// tellOfRivalClaim gives a node a higher claim, whose primary it does not know.
+func (w *world) tellOfRivalClaim(n *simNode, slot uint32) {
+	rival := replica.Claim{Slot: slot, Epoch: n.core.Claim(slot).Epoch + 5, Primary: 77, Seen: 1}
+	w.step(n, func(now replica.Instant, fx *replica.Effects) {
+		n.core.Receive(now, rival.Primary, &replica.Claims{Claims: []replica.Claim{rival}}, fx)
+	})
+}
+
+// Until the primary has heard of the rival, it may name the learner as its backup and count that copy.
+func TestCompleteLearnerDefersARivalClaim(t *testing.T) {
+	const id = "session-7"
+	w := formed(t, worldConfig{seed: 1, nodes: 3, slots: 8, backups: 1, expect: 3})
+	w.createAndWait(id)
+	slot := replica.SlotOf(id, w.cfg.slots)
+	learner, primary := w.fillLearner(slot)
+	w.tellOfRivalClaim(learner, slot)
+	followsItsPrimary := learner.core.Role(slot) == replica.Learner && learner.core.Claim(slot).Primary == primary.self.Boot
+	if !followsItsPrimary || !learner.core.Copies(slot) {
+		t.Errorf("%s is no longer a complete learner of %s:\n%s", learner.name, primary.name, w.describe(slot))
+	}
+}
+
 func TestSlotContinuesFromItsLearner(t *testing.T) {
 	const id = "session-7"
 	for name, meanwhile := range map[string]func(w *world, learner *simNode, slot uint32){
 		"at once":                    func(*world, *simNode, uint32) {},
 		"after the transfer's limit": func(w *world, _ *simNode, _ uint32) { w.run(10 * time.Second) },
-		"after a rival claim": func(w *world, learner *simNode, slot uint32) {
-			rival := replica.Claim{Slot: slot, Epoch: learner.core.Claim(slot).Epoch + 5, Primary: 77, Seen: 1}
-			w.step(learner, func(now replica.Instant, fx *replica.Effects) {
-				learner.core.Receive(now, rival.Primary, &replica.Claims{Claims: []replica.Claim{rival}}, fx)
-			})
-		},
+		"after a rival claim":        (*world).tellOfRivalClaim,
 	} {
 		t.Run(name, func(t *testing.T) {
 			// With minMembers, the learner starts no election for an empty slot while it is alone.
