@@ -122,10 +122,23 @@ func (c *Core) applyVerdict(now replica.Instant, from replica.Boot, q *slotElect
 	}
 }
 
-// electionBackoff returns the wait after a refusal. Members got the last heartbeats of a crashed primary at different times,
-// so a lease that one of them granted is about to expire, and the candidate retries at once.
+// electionBackoff returns the wait after a refusal. The leases and promises that a crashed primary got expire at slightly
+// different times on each member, so a candidate that is refused around then retries at once. Only the first backup does so
+// after Busy, which may also mean that two backups have refused each other.
 func (c *Core) electionBackoff(now replica.Instant, q *slotElection, v replica.Verdict) time.Duration {
-	if v == replica.Hears && q.purpose == promote && c.peerSilence(now, q.known.Primary) < 2*c.cfg.Lease {
+	silence := c.peerSilence(now, q.known.Primary)
+	awaitsLease := v == replica.Hears && silence < 2*c.cfg.Lease
+	awaitsPromise := v == replica.Busy && silence < c.cfg.promiseFor()+c.cfg.Lease && c.promotionRank(now, q.known) == 0
+	if q.purpose == promote && (awaitsLease || awaitsPromise) {
+		return 0
+	}
+	return c.jitter(c.cfg.Lease)
+}
+
+// timeoutBackoff returns the wait after an election that has timed out. A move times out because a backup is silent, and must
+// not delay its eviction, for which commits wait.
+func (c *Core) timeoutBackoff(q *slotElection) time.Duration {
+	if q.purpose == dropSurplus {
 		return 0
 	}
 	return c.jitter(c.cfg.Lease)
@@ -165,7 +178,7 @@ func (c *Core) concludeElection(now replica.Instant, r *election, fx *replica.Ef
 		case c.slots[q.slot].claim.Above(q.known):
 			c.abandonElection(now, q, 0)
 		case now.Mono-r.startedAt > c.cfg.promiseFor()-c.cfg.Lease:
-			c.abandonElection(now, q, c.jitter(c.cfg.Lease)) // the promises are about to expire
+			c.abandonElection(now, q, c.timeoutBackoff(q)) // the promises are about to expire
 		case q.pullingFrom != 0 || c.awaitsAnswer(now, r, q):
 			open++
 		case c.guardActive() && !c.isElected(r, q) && q.isHeard:
