@@ -53,3 +53,22 @@ func TestGuardWaitsForDisksThroughARollingRestart(t *testing.T) {
 	w.run(5 * time.Second)
 	w.wantAnswer("once they are forgotten", w.try(read(id), majority...), replica.StatusNotFound, "")
 }
+
+// A primary and one backup are cut off with a commit that cannot be acknowledged. The majority continues without that commit, so the heal
+// must not add it.
+func TestGuardDiscardsASupersededCopy(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 4, backups: 2, guard: true, minMembers: 3})
+	r.run(3 * time.Second)
+	r.cutAround([]string{r.primary.name, r.backups[0].name}, cutDrop)
+	r.set(r.primary, "unacknowledged", replica.DurableAll)
+	r.run(3 * time.Second)
+	if got := r.value(r.boots[r.backups[1].core.Claim(r.slot).Primary]); got != "old" {
+		t.Fatalf("the majority reads %q, want old", got)
+	}
+	r.heal()
+	r.run(5 * time.Second)
+	r.settled(20 * time.Second)
+	if got := r.value(r.boots[r.primary.core.Claim(r.slot).Primary]); got != "old" {
+		t.Errorf("after the heal the value is %q, want old", got)
+	}
+}
