@@ -30,7 +30,7 @@ func (j *Judge) checkConflict(v *Verdict, c *history.Conflict) {
 		if why == "" {
 			return
 		}
-		if j.isOverwrittenInHeal(s, c) {
+		if j.isOverwrittenInHeal(s, c) || j.isOverwrittenAfterPause(s, c) {
 			v.Excused++
 			return
 		}
@@ -60,6 +60,30 @@ func (j *Judge) isOverwrittenInHeal(s *session, c *history.Conflict) bool {
 	kept := slices.IndexFunc(writes, func(o *history.Operation) bool { return o.Stamp != "" && o.Stamp == c.Kept })
 	return !j.h.Run.Guard && lost >= 0 && kept >= 0 && slices.ContainsFunc(j.windows, func(w window) bool {
 		return writes[lost].Returned <= w.from && writes[kept].Returned >= w.until && writes[kept].Invoked < w.merged
+	})
+}
+
+// isOverwrittenAfterPause reports whether an entry may be the same false conflict without a partition. If the other nodes restart while one
+// is paused, that one continues from its own copy and merges their disks one by one. It then takes a write from the time of its pause for
+// the rival of a later one that has replaced it.
+func (j *Judge) isOverwrittenAfterPause(s *session, c *history.Conflict) bool {
+	writes := s.writesOf(c.Attr)
+	successors := slices.Concat(writes, s.mayCount(history.Destroy))
+	return !j.h.Run.Guard && slices.ContainsFunc(writes, func(lost *history.Operation) bool {
+		replaces := func(kept *history.Operation) bool {
+			return kept != lost && (kept.Stamp == c.Kept || kept.Stamp == "") && j.latestEffect(kept) >= lost.Invoked
+		}
+		return mayName(c, lost, writes) && j.mayReturnFromDisk(lost) && slices.ContainsFunc(successors, replaces)
+	})
+}
+
+// mayReturnFromDisk reports whether a replica of its slot was paused during o, and other nodes restarted with their disks in that pause.
+func (j *Judge) mayReturnFromDisk(o *history.Operation) bool {
+	return slices.ContainsFunc(j.outages, func(pause outage) bool {
+		hasMissed := pause.Kind == history.Pause && pause.mayHold(j.slotOf(o)) && o.Returned >= pause.From && o.Invoked < pause.back
+		return hasMissed && !pause.OthersLost && slices.ContainsFunc(j.h.Faults, func(f history.Fault) bool {
+			return (f.Kind == restart || f.DiskKept) && pause.From <= f.From && f.From < pause.back
+		})
 	})
 }
 

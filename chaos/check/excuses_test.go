@@ -65,6 +65,27 @@ func TestCrashesExcuseOnlyWhatTheyTouch(t *testing.T) {
 	})
 }
 
+func TestFalseConflictAfterAPause(t *testing.T) {
+	const (
+		pause    = "pause 10-20 n1\n"
+		restarts = "restart 13-17 n2,n3\n"
+		missed   = "11-11.01 c write s.r=1 ok stamp=x\n"
+		replaced = "21-21.01 c write s.r=2 ok stamp=y\n"
+		listed   = "split 1-2-3 n1,c|n2,d\nconflict s.r lost=x kept=y\nfinal 99 n1 s r:2\n"
+	)
+	judgeBoundaries(t, []boundary{
+		{name: "restarts after the pause", check: (*Judge).Healed, says: "neither written",
+			text:   listed + pause + missed + replaced,
+			within: restarts, beyond: "restart 23-27 n2,n3"},
+		{name: "a write before the pause", check: (*Judge).Healed, says: "neither written",
+			text:   listed + pause + restarts + replaced,
+			within: missed, beyond: "8-8.01 c write s.r=1 ok stamp=x"},
+		{name: "a write that loses to an older one", check: (*Judge).Healed, says: "neither written",
+			text:   listed + pause + restarts + missed,
+			within: replaced, beyond: "8-8.01 c write s.r=2 ok stamp=y"},
+	})
+}
+
 func TestPartitionsExcuseOnlyWhatTheyTouch(t *testing.T) {
 	const (
 		split     = "split 10-15-16 n1,c|n2,d\n"
