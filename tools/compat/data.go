@@ -73,7 +73,7 @@ func checkData(v *versions) error {
 		add("PostgreSQL archive", 1, (*storedData).openPostgresArchive)
 		add("export", 1, (*storedData).openExport)
 	}
-	return runTasks(tasks)
+	return runTasks(tasks, tasksMax)
 }
 
 // storedData is a cluster that a release fills and today's build takes over.

@@ -76,7 +76,7 @@ func checkJavaSessions(v *versions) error {
 			return checkPassed(said, tests)
 		}})
 	}
-	return runTasks(tasks)
+	return runTasks(tasks, tasksMax)
 }
 
 // checkPassed requires that the output of go test -v shows each test as passed, and nothing as skipped.

@@ -14,11 +14,14 @@ var upgradeSlots = 128
 // upgradeRateMax is the number of requests a second that all upgrades with Go clients send together. Two cores can keep up with it.
 const upgradeRateMax = 1024
 
+// upgradesMax is how many clusters are upgraded at once. With all of them, a slow machine stalls nodes for longer than their lease.
+const upgradesMax = 5
+
 // upgradePolicies are the values of -split to upgrade under, with commas.
 var upgradePolicies = "available,guard"
 
 // checkUpgrade replaces the nodes of each release by today's under -split available. It repeats that under other policies and with consumer
-// groups for the releases that repeatedFrom chooses. The upgrades mostly wait, so they run side by side as far as upgradeRateMax allows.
+// groups for the releases that repeatedFrom chooses. The upgrades mostly wait, so they run side by side within the limits above.
 func checkUpgrade(v *versions) error {
 	if err := each(v.all(), (*version).build); err != nil {
 		return err
@@ -53,9 +56,9 @@ func checkUpgrade(v *versions) error {
 		return fmt.Errorf("there is no upgrade from %v under -split %q: choose another release or policy", v.releases, upgradePolicies)
 	}
 	if upgradeSlots >= upgradeRateMax { // One upgrade with Go clients leaves no room for anything else.
-		return errors.Join(runTasks(tasks), runTasks(withGo))
+		return errors.Join(runTasks(tasks, upgradesMax), runTasks(withGo, upgradesMax))
 	}
-	return runTasks(append(withGo, tasks...))
+	return runTasks(append(withGo, tasks...), upgradesMax)
 }
 
 // repeatedFrom returns the oldest and the newest of the releases that have the Redis protocol, which the load of most upgrades needs. So a

@@ -60,12 +60,12 @@ func inOrder(tasks ...task) error {
 	return nil
 }
 
-// tasksMax is how many tasks run at once, so that the load does not grow with each release. The others wait for their turn.
+// tasksMax is how many light tasks run at once, so that the load does not grow with each release. The others wait for their turn.
 const tasksMax = 24
 
-// runTasks runs independent tasks concurrently, and prints a line for each that passes.
-func runTasks(tasks []task) error {
-	running := make(chan struct{}, tasksMax)
+// runTasks runs up to limit independent tasks at once, and prints a line for each that passes.
+func runTasks(tasks []task, limit int) error {
+	running := make(chan struct{}, limit)
 	return each(tasks, func(t task) error {
 		running <- struct{}{}
 		defer func() { <-running }()
