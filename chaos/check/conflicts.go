@@ -64,23 +64,25 @@ func (j *Judge) isOverwrittenInHeal(s *session, c *history.Conflict) bool {
 }
 
 // isOverwrittenAfterPause reports whether an entry may be the same false conflict without a partition. If the other nodes restart while one
-// is paused, that one continues from its own copy and merges their disks one by one. It then takes a write from the time of its pause for
-// the rival of a later one that has replaced it.
+// is paused, its copy is merged with their disks. The merge can take a write for the rival of the later write or logout that has replaced
+// it, if the paused node has missed either.
 func (j *Judge) isOverwrittenAfterPause(s *session, c *history.Conflict) bool {
 	writes := s.writesOf(c.Attr)
 	successors := slices.Concat(writes, s.mayCount(history.Destroy))
 	return !j.h.Run.Guard && slices.ContainsFunc(writes, func(lost *history.Operation) bool {
 		replaces := func(kept *history.Operation) bool {
-			return kept != lost && (kept.Stamp == c.Kept || kept.Stamp == "") && j.latestEffect(kept) >= lost.Invoked
+			mayFollow := kept != lost && (kept.Stamp == c.Kept || kept.Stamp == "") && j.latestEffect(kept) >= lost.Invoked
+			return mayFollow && (j.mayReturnFromDisk(lost) || j.mayReturnFromDisk(kept))
 		}
-		return mayName(c, lost, writes) && j.mayReturnFromDisk(lost) && slices.ContainsFunc(successors, replaces)
+		return mayName(c, lost, writes) && slices.ContainsFunc(successors, replaces)
 	})
 }
 
-// mayReturnFromDisk reports whether a replica of its slot was paused during o, and other nodes restarted with their disks in that pause.
+// mayReturnFromDisk reports whether a node was paused during o, and other nodes restarted with their disks in that pause. The paused node
+// need not be a replica of the slot, because its disk may hold a stale copy.
 func (j *Judge) mayReturnFromDisk(o *history.Operation) bool {
 	return slices.ContainsFunc(j.outages, func(pause outage) bool {
-		hasMissed := pause.Kind == history.Pause && pause.mayHold(j.slotOf(o)) && o.Returned >= pause.From && o.Invoked < pause.back
+		hasMissed := pause.Kind == history.Pause && o.Returned >= pause.From && o.Invoked < pause.back
 		return hasMissed && !pause.OthersLost && slices.ContainsFunc(j.h.Faults, func(f history.Fault) bool {
 			return (f.Kind == restart || f.DiskKept) && pause.From <= f.From && f.From < pause.back
 		})
