@@ -76,7 +76,7 @@ func TestAloneProxy(t *testing.T) {
 		t.Run(v.name, func(t *testing.T) {
 			v.over.Wait()
 			v.judge(t)
-			t.Logf("the slowest request took %v", v.slowest.Round(time.Millisecond))
+			t.Logf("the slowest request took %v: %s", v.slowest.Round(time.Millisecond), v.slowestWas)
 			if v.slowest > waitMax {
 				t.Errorf("want at most %v", waitMax)
 			}

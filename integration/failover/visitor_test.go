@@ -167,7 +167,7 @@ func (v *visitor) ask(page string) (answer, error) {
 	a := answer{began: time.Now()}
 	got, err := v.browser.Send(context.Background(), request)
 	a.ended = time.Now()
-	v.timeRequest(v.user, server, a.began, a.ended)
+	v.timeRequest(v.user, server, page, a.began, a.ended)
 	if err != nil {
 		return a, &fault{failed, a.began, err}
 	}

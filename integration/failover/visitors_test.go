@@ -35,8 +35,9 @@ type visitors struct {
 	cut    int        // requests that failed because they were in flight then
 	faults map[string][]error
 
-	slowest  time.Duration        // of all requests, see timeRequest
-	answered map[string]time.Time // when a visitor last got an answer, or a server gave one
+	slowest    time.Duration        // of all requests, see timeRequest
+	slowestWas string               // its page and its start, to find it in the nodes' logs
+	answered   map[string]time.Time // when a visitor last got an answer, or a server gave one
 }
 
 // fault is something that a visitor must not see.
@@ -81,7 +82,7 @@ func (v *visitors) nextServer() string { return v.servers[int(v.turn.Add(1))%len
 
 // timeRequest notes how long a request took once it was its turn. A site that runs the requests of a visitor or of a server one after the
 // other makes them wait for each other's work, whatever keeps the sessions.
-func (v *visitors) timeRequest(user, server string, began, ended time.Time) {
+func (v *visitors) timeRequest(user, server, page string, began, ended time.Time) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for queue, serial := range map[string]bool{user: v.locks, server: v.single} {
@@ -90,7 +91,10 @@ func (v *visitors) timeRequest(user, server string, began, ended time.Time) {
 		}
 		v.answered[queue] = ended
 	}
-	v.slowest = max(v.slowest, ended.Sub(began))
+	if took := ended.Sub(began); took > v.slowest {
+		v.slowest = took
+		v.slowestWas = fmt.Sprintf("/%s at %s", page, began.Format("15:04:05.000"))
+	}
 }
 
 // disconnect notes that libraries lose their connections now.
