@@ -139,7 +139,7 @@ func (c *call) deliver(token uint64, conn *wire.Conn, a peerReply) {
 	if c.token != token || len(c.replies) == repliesMax {
 		return
 	}
-	asked := c.closeAttempts(conn)
+	asked := c.closeOldestAttempt(conn)
 	a.direct = a.direct && !asked && a.reply.Result.Status == replica.StatusOK
 	if !asked && !a.direct {
 		return
@@ -148,14 +148,23 @@ func (c *call) deliver(token uint64, conn *wire.Conn, a peerReply) {
 	c.signal()
 }
 
-// closeAttempts marks that conn will deliver no more replies, and reports whether one was expected. Called with mu held.
-func (c *call) closeAttempts(conn *wire.Conn) (was bool) {
+// closeOldestAttempt marks that conn has delivered a reply, and reports whether one was expected. Called with mu held.
+func (c *call) closeOldestAttempt(conn *wire.Conn) bool {
+	i := slices.Index(c.attempts, attempt{conn: conn, open: true})
+	if i < 0 {
+		return false
+	}
+	c.attempts[i].open = false
+	return true
+}
+
+// closeAttempts marks that conn will deliver no more replies. Called with mu held.
+func (c *call) closeAttempts(conn *wire.Conn) {
 	for i := range c.attempts {
-		if a := &c.attempts[i]; a.conn == conn && a.open {
-			a.open, was = false, true
+		if a := &c.attempts[i]; a.conn == conn {
+			a.open = false
 		}
 	}
-	return was
 }
 
 // notify runs event on a call in use, with mu held, and signals the caller if event returns true.

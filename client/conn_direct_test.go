@@ -70,3 +70,46 @@ func TestNumberIsGivenAfterTheLayout(t *testing.T) {
 		}
 	})
 }
+
+// TestReplyLostWithTheBackup: a backup tells the primary that it has answered a commit, and fails before its reply is out. The primary
+// then owes no reply, so the client must ask it again when the backup is evicted.
+func TestReplyLostWithTheBackup(t *testing.T) {
+	const evictedAfter = 500 * time.Millisecond
+	for _, nodes := range []int{2, 3} {
+		inCluster(t, nodes, func(t *testing.T, f *fakeCluster) {
+			c := f.dial(f.config())
+			defer c.Close()
+			primary, backup := f.nodes[0], f.nodes[1]
+			primary.says(inTurn(silent, ok))
+			backup.says(silent)
+			for _, other := range f.nodes[2:] { // The primary has no lease until the eviction.
+				other.says(inTurn(status(replica.StatusUnavailable, replica.Claim{}), ok))
+			}
+			time.AfterFunc(evictedAfter, func() { primary.push(f.claim(2, 1)) })
+
+			began := time.Now()
+			_, err := c.Commit(t.Context(), &replica.Commit{Key: replica.Key{App: "shop", ID: "a"}})
+			if took := time.Since(began); err != nil || took > evictedAfter+50*time.Millisecond {
+				t.Errorf("with %d nodes, the commit returned %v after %v, want success at the eviction", nodes, err, took)
+			}
+		})
+	}
+}
+
+// TestPrimaryAnswersBothAttempts: if the primary was only slow, its refusal of the first attempt must not hide the success of the second.
+func TestPrimaryAnswersBothAttempts(t *testing.T) {
+	inCluster(t, 1, func(t *testing.T, f *fakeCluster) {
+		c := f.dial(f.config())
+		defer c.Close()
+		primary := f.nodes[0]
+		primary.says(inTurn(silent, func(conn *wire.Conn, req *replica.Request) *replica.Reply {
+			first := &replica.Reply{Token: req.Token, Result: replica.Result{Status: replica.StatusUnavailable}}
+			must(t, conn.Send(smallLane, &appender{first}))
+			return ok(conn, req)
+		}, silent))
+		time.AfterFunc(500*time.Millisecond, func() { primary.push(f.claim(2, 1)) })
+
+		_, err := c.Commit(t.Context(), &replica.Commit{Key: replica.Key{App: "shop", ID: "a"}})
+		must(t, err)
+	})
+}

@@ -52,6 +52,7 @@ type request struct {
 
 	// These fields decide where to send.
 	avoidPrimary bool  // avoidPrimary sends the next attempt to another member.
+	askAgain     bool  // askAgain sends the next attempt to the primary, even if one is outstanding there.
 	lastPeer     *peer // lastPeer received the last attempt.
 	lastConn     *wire.Conn
 	lastSent     time.Duration // lastSent is client.now at the last attempt.
@@ -150,6 +151,7 @@ func (r *request) act(now time.Time) error {
 		r.attemptLog.sends++
 		r.attemptLog.unsure++
 		r.attemptLog.asked, r.attemptLog.silent = p.addr, true
+		r.askAgain = false
 		r.lastPeer, r.lastConn = p, conn
 		r.lastSent, r.lastSentAt = now.Sub(r.client.started), now
 		r.client.traceAttempt(&r.call.request, p.addr, r.attemptLog.sends)
@@ -264,9 +266,14 @@ func (r *request) pick(now time.Time) (*peer, *wire.Conn, error) {
 }
 
 // route picks a connection without an outstanding attempt: the primary's if it is known, connected and not asked yet,
-// else any member's, because nodes forward requests.
+// else any member's, because nodes forward requests. Only askAgain puts a second attempt on a connection.
 func (r *request) route() (*peer, *wire.Conn) {
 	primary := r.client.peers.get(r.client.layout.primary(r.call.slot))
+	if primary != nil && r.askAgain {
+		if conn := primary.conn.Load(); conn != nil && r.call.asked(conn) {
+			return primary, conn
+		}
+	}
 	if primary != nil && !r.avoidPrimary {
 		if conn := primary.usable(); conn != nil && !r.call.asked(conn) {
 			return primary, conn
@@ -328,7 +335,8 @@ func (r *request) processEvents() (a peerReply, final bool) {
 		return r.refusal, r.attemptLog.unsure == 0 || !r.call.mayBeAnswered()
 	case h.moved:
 		r.avoidPrimary, r.backoff = false, backoffMin
-		if !r.primaryAsked() {
+		r.askAgain = r.mayHaveLostReply()
+		if r.askAgain || !r.primaryAsked() {
 			r.retryNow()
 		}
 	case r.gotTicket(h.changed):
@@ -341,6 +349,12 @@ func (r *request) processEvents() (a peerReply, final bool) {
 		}
 	}
 	return peerReply{}, false
+}
+
+// mayHaveLostReply reports whether the request is an overdue commit. A backup may have told the primary that it has answered, and have
+// failed before its reply was out. The primary then stays silent, so it is asked again when the slot's assignment changes.
+func (r *request) mayHaveLostReply() bool {
+	return r.call.request.Commit != nil && time.Since(r.began) >= attemptTimeoutMin
 }
 
 // sample notes whether the latency says something about the node: the request was sent once, to the node of its window,
