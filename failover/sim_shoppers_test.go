@@ -25,7 +25,7 @@ type shop struct {
 	stopped bool // no session is created, and consumers handle every event
 
 	hasSides bool     // partitions may give a slot two primaries
-	emptied  []uint32 // the slots that the last step has opened empty, or from a disk that lacks a group
+	emptied  []uint32 // the slots that the last step has opened empty, or from a copy that lacks a group
 
 	groupsLostAt time.Duration // groupsLostAt is when a slot last started empty with no copy of its groups left.
 }
