@@ -18,6 +18,9 @@ type loss struct {
 	// These were on no disk either, so they may be missing in the end.
 	isEndLost bool
 	attrs     map[string]replica.Stamp // attrs has the newest lost write of each attribute.
+
+	// bypassed lists the writes that no running node had while a lagging replica of the slot kept running, so that no disk is read (P2).
+	bypassed []replica.Stamp
 }
 
 // isWriteLost reports whether a crash took the last copy of a write.
@@ -75,7 +78,11 @@ func (w *world) noteLoss(slot uint32, v *replica.Session) {
 	if l.attrs == nil {
 		l.attrs = map[string]replica.Stamp{}
 	}
+	hasSurvivor := slices.ContainsFunc(w.check.highest[slot].Replicas(), w.isRunning)
 	for _, a := range v.Attrs {
+		if hasSurvivor && !running.have(a) {
+			l.bypassed = append(l.bypassed, a.Stamp)
+		}
 		if !all.have(a) {
 			l.attrs[a.Name] = replica.Later(l.attrs[a.Name], a.Stamp)
 		}

@@ -58,6 +58,8 @@ func TestReplayOfRareHistories(t *testing.T) {
 		"the only replica crashes before its learner has the claim that names it":    826936349,
 		"a learner hears of a rival claim just before it is named as a backup":       826936852,
 		"one side expires a session before the other has promoted its copy":          252856406,
+		"a backup takes over without a commit that has waited only for the other":    603747266,
+		"a login is in flight while its slot comes back from disk":                   603748520,
 	} {
 		if v := replay(t, seed, 20_000, false).violation; v != nil {
 			t.Errorf("%s: %s", history, v.text)
