@@ -193,7 +193,10 @@ func metricFacts(all facts, scrape string) {
 			continue
 		}
 		for _, label := range labelPair.FindAllStringSubmatch(m[2], -1) {
-			if fieldName.MatchString(label[2]) && label[1] != "boot" && label[1] != "cluster" {
+			isIdentity := label[1] == "boot" || label[1] == "cluster"
+			// These series exist only once a request has been retried, which depends on how busy the machine is.
+			isRetry := m[1] == "sessnode_requests_total" && (label[2] == "unavailable" || label[2] == "overloaded")
+			if fieldName.MatchString(label[2]) && !isIdentity && !isRetry {
 				all[fmt.Sprintf("metric %s with %s=%q", m[1], label[1], label[2])] = "there"
 			}
 		}

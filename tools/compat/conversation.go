@@ -2,6 +2,7 @@ package main
 
 import (
 	_ "embed"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -74,7 +75,7 @@ func (c *redisConn) view(view string, words []string) (string, error) {
 		slices.Sort(keys)
 		return fmt.Sprint(slices.Compact(keys)), err
 	}
-	r, err := c.Do(words...)
+	r, err := c.currentReply(words)
 	if err != nil {
 		return "", err
 	}
@@ -106,6 +107,18 @@ func (c *redisConn) view(view string, words []string) (string, error) {
 		return fmt.Sprint(slices.DeleteFunc(strings.Fields(fields), func(f string) bool { return !strings.Contains(r.Text, f) })), nil
 	}
 	return "", fmt.Errorf("conversations have no view %q", name)
+}
+
+// currentReply sends a command. It repeats an INFO that says that its count of keys is an old one, as it can be on a busy machine.
+func (c *redisConn) currentReply(words []string) (r resp.Reply, err error) {
+	stale := await(func() error {
+		r, err = c.Do(words...)
+		if err == nil && strings.Contains(r.Text, "sessnode_keyspace_age_ms:") {
+			return errors.New("the server has not counted its keys again")
+		}
+		return nil
+	})
+	return r, errors.Join(err, stale)
 }
 
 // pickedFields prints the entries of a map whose names are among the words of a text.
