@@ -60,8 +60,8 @@ func inOrder(tasks ...task) error {
 	return nil
 }
 
-// tasksMax is how many light tasks run at once, so that the load does not grow with each release. The others wait for their turn.
-const tasksMax = 24
+// tasksMax is how many light tasks run at once. With many more, a large write to an old release times out on a busy machine with two cores.
+const tasksMax = 8
 
 // runTasks runs up to limit independent tasks at once, and prints a line for each that passes.
 func runTasks(tasks []task, limit int) error {
