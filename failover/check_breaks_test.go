@@ -117,7 +117,7 @@ var breaks = []corruption{
 		w.kill("n2", time.Second)
 	}},
 	{"an acknowledged attribute that is gone", "lacks the acknowledged", func(_ *world, l *workload) {
-		l.collectors[0].acked["never set"] = replica.Stamp{Clock: 1}
+		l.collectors[0].acked["never set"] = ackedWrite{stamp: replica.Stamp{Clock: 1}}
 	}},
 	{"a logout that is undone in the end", "lives on n", func(_ *world, l *workload) {
 		l.visitors[0].destroyed = append(l.visitors[0].destroyed, "session-1")

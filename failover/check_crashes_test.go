@@ -19,8 +19,20 @@ type loss struct {
 	isEndLost bool
 	attrs     map[string]replica.Stamp // attrs has the newest lost write of each attribute.
 
-	// bypassed lists the writes that no running node had while a lagging replica of the slot kept running, so that no disk is read (P2).
-	bypassed []replica.Stamp
+	missed []missedWrite
+}
+
+// missedWrite is a write that no running node had after a crash, while a replica of its slot kept running.
+type missedWrite struct {
+	stamp replica.Stamp
+	by    slotReplica
+}
+
+// isBypassed reports whether a replica that missed a write has taken over the slot since a time, so that no disk is read (P2).
+func (c *checks) isBypassed(key replica.Key, stamp replica.Stamp, since time.Duration) bool {
+	return slices.ContainsFunc(c.losses[key].missed, func(m missedWrite) bool {
+		return m.stamp == stamp && c.crashes.promotedAt[m.by] > since
+	})
 }
 
 // isWriteLost reports whether a crash took the last copy of a write.
@@ -78,10 +90,11 @@ func (w *world) noteLoss(slot uint32, v *replica.Session) {
 	if l.attrs == nil {
 		l.attrs = map[string]replica.Stamp{}
 	}
-	hasSurvivor := slices.ContainsFunc(w.check.highest[slot].Replicas(), w.isRunning)
 	for _, a := range v.Attrs {
-		if hasSurvivor && !running.have(a) {
-			l.bypassed = append(l.bypassed, a.Stamp)
+		for _, b := range w.check.highest[slot].Replicas() {
+			if w.isRunning(b) && !running.have(a) {
+				l.missed = append(l.missed, missedWrite{stamp: a.Stamp, by: slotReplica{slot, b}})
+			}
 		}
 		if !all.have(a) {
 			l.attrs[a.Name] = replica.Later(l.attrs[a.Name], a.Stamp)
