@@ -78,11 +78,11 @@ func (j *Judge) isOverwrittenAfterPause(s *session, c *history.Conflict) bool {
 	})
 }
 
-// mayReturnFromDisk reports whether a node was paused during o, and other nodes restarted with their disks in that pause. The paused node
-// need not be a replica of the slot, because its disk may hold a stale copy.
+// mayReturnFromDisk reports whether a node with a copy of the slot was paused during o, and other nodes restarted with their disks in that
+// pause. A stale copy counts too, because history.Held lists it.
 func (j *Judge) mayReturnFromDisk(o *history.Operation) bool {
 	return slices.ContainsFunc(j.outages, func(pause outage) bool {
-		hasMissed := pause.Kind == history.Pause && o.Returned >= pause.From && o.Invoked < pause.back
+		hasMissed := pause.Kind == history.Pause && pause.mayHold(j.slotOf(o)) && o.Returned >= pause.From && o.Invoked < pause.back
 		return hasMissed && !pause.OthersLost && slices.ContainsFunc(j.h.Faults, func(f history.Fault) bool {
 			return (f.Kind == restart || f.DiskKept) && pause.From <= f.From && f.From < pause.back
 		})
