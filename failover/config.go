@@ -29,7 +29,8 @@ type Config struct {
 	// StuckAfter is how long a backup that answers heartbeats may acknowledge nothing before it is evicted. The default is 2 s or
 	// four leases, whichever is longer.
 	StuckAfter time.Duration
-	// LostAfter is how long all replicas of a slot must have been gone before the slot restarts empty; default 1.5 s.
+	// LostAfter is how long all replicas of a slot must have been gone before the slot restarts empty; default 1.5 s. It is not the
+	// field LostAfter of package node or the setting lost-after, which become GiveUpAfter.
 	LostAfter time.Duration
 	// BytesPerSecond limits the rate at which the node sends sessions in snapshots and offers; at least 10 KiB, default 32 MiB.
 	// Bursts and chunks are at most a tenth of it.
@@ -52,7 +53,7 @@ type Config struct {
 	// without them.
 	Remembered []string
 	// GiveUpAfter is how long, with Guard, a slot waits for unreachable replicas, and how long a majority of Remembered waits
-	// for the rest. Default: until [Core.Forget].
+	// for the rest. Default: until [Core.Forget]. Package node sets it from its own field LostAfter, which is the setting lost-after.
 	GiveUpAfter time.Duration
 
 	// Settle is how long membership must have been unchanged before slots are rebalanced; default 10 s. It doubles, up to 8

@@ -21,7 +21,7 @@ type simNode struct {
 	startedAt time.Duration
 	leaving   bool // told to leave gracefully
 	diedAt    time.Duration
-	gossipLag time.Duration // from its node failure until gossip reports it
+	gossipLag time.Duration // from its failure until gossip reports it
 
 	silentUntil time.Duration // the end of its last pause, or of the last time that it was muted
 	hasSavedAll bool          // it has stopped gracefully, and its store has everything
@@ -36,7 +36,7 @@ type simNode struct {
 // simClock describes how a node's clocks differ from the world's.
 type simClock struct {
 	drift  float64
-	skew   time.Duration   // of the wall-clock time
+	skew   time.Duration   // of the wall clock
 	frozen replica.Instant // not zero: both clocks stall here
 }
 
@@ -80,7 +80,7 @@ func (n *simNode) instant(now time.Duration) replica.Instant {
 	}
 }
 
-// start incarnations a node. The others learn of it by the next gossip.
+// start starts a new incarnation of a node. The others learn of it by the next gossip.
 func (w *world) start(name string) *simNode {
 	n := &simNode{
 		name: name, up: true, startedAt: w.now, index: len(w.boots),

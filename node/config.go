@@ -86,7 +86,8 @@ type Config struct {
 	// a majority of Join plus this node is needed to bootstrap, and then only the voters count. Use the same value on all members.
 	MinMembers int
 	// LostAfter applies to SplitGuard. A slot whose replicas have been unreachable for this long restarts empty, which ends the
-	// guarantee for its sessions. Default: never; the slot waits for its replicas or for [Node.Forget].
+	// guarantee for its sessions. Default: never; the slot waits for its replicas or for [Node.Forget]. It becomes
+	// [failover.Config.GiveUpAfter]. The field LostAfter of that package is another timer.
 	LostAfter time.Duration
 	Limits    replica.Limits
 	Moves     Moves
