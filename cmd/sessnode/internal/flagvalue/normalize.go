@@ -42,7 +42,7 @@ func Set(flags *flag.FlagSet, name, text string) error {
 }
 
 // Normalize turns a value as people type it into the form that its flag takes. The placeholder in the flag's usage text, such as FILE or
-// ADDRESS, says what kind of value it is, so a new flag needs nothing else.
+// ADDRESS, says what kind of value it is. A flag that takes a value and can be turned off also needs an entry in offValues.
 func Normalize(f *flag.Flag, text string) (string, error) {
 	kind, _ := flag.UnquoteUsage(f)
 	word := strings.ToLower(strings.TrimSpace(text))
