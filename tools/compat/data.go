@@ -68,6 +68,11 @@ func checkData(v *versions) error {
 			add("rules' state in an archive", 1, underRules((*storedData).openDirectoryArchive))
 			add("rules' state in an export", 1, underRules((*storedData).openExport))
 		}
+		if release.hasNames {
+			add("unconfirmed logins on the disk of a killed node", 1, withUnconfirmedLogins((*storedData).openKilledDisk))
+			add("unconfirmed logins in an archive", 1, withUnconfirmedLogins((*storedData).openDirectoryArchive))
+			add("unconfirmed logins in an export", 1, withUnconfirmedLogins((*storedData).openExport))
+		}
 		add("disks", 2, (*storedData).openDisks)
 		add("directory archive", 1, (*storedData).openDirectoryArchive)
 		add("PostgreSQL archive", 1, (*storedData).openPostgresArchive)
@@ -81,8 +86,10 @@ type storedData struct {
 	old, current *binary
 	goClient     *binary // tools/compat/program/sessions, with the release's library
 	interrupted  *binary // tools/compat/program/interrupted, likewise
+	unconfirmed  *binary // tools/compat/program/unconfirmed, likewise; nil unless hasNames
 	hasEvents    bool    // The release has events. If it has none, interrupted is nil.
 	hasUsers     bool    // The release is usersRelease or later.
+	hasNames     bool    // The release is namesRelease or later.
 	isExport     bool
 	contents     contents
 	nodes        []*node
@@ -107,13 +114,16 @@ func newStoredData(release, today *version, name string, nodes int) (*storedData
 	d := &storedData{
 		old: old, current: old.replacedBy(today.executable("sessnode")),
 		goClient: old.replacedBy(release.executable(path.Base(sessionsProgram))), entries: newEntries(),
-		hasEvents: release.hasEvents, hasUsers: release.hasUsers,
+		hasEvents: release.hasEvents, hasUsers: release.hasUsers, hasNames: release.hasNames,
 	}
 	if release.hasEvents {
 		d.interrupted, d.entries = old.replacedBy(release.executable(path.Base(interruptedProgram))), append(d.entries, newCollections()...)
 	}
 	if release.hasUsers {
 		d.entries = append(d.entries, newUsersEntries()...)
+	}
+	if release.hasNames {
+		d.unconfirmed = old.replacedBy(release.executable(path.Base(unconfirmedProgram)))
 	}
 	d.contents = contents{write: d.writeSessions, verify: d.verifySessions}
 	d.nodes, err = newNodes(nodes)

@@ -12,9 +12,12 @@ import (
 // This file has what the rules of rulesRelease store beside a session: the state of merging, the time of a login, and the users of sites.
 
 // rulesFlags give the sessions of several shops these rules. Other sessions of Express are only protected.
-var rulesFlags = []string{
-	"-redis-sessions", "express,express=shop-*:sess:", "-redis-rules", "merge=shop-*,lifetime:1h=shop-*,site=shop-*:sess:",
-}
+var rulesFlags = []string{"-redis-sessions", shopLibraries, "-redis-rules", shopRules}
+
+const (
+	shopLibraries = "express,express=shop-*:sess:"
+	shopRules     = "merge=shop-*,lifetime:1h=shop-*,site=shop-*:sess:"
+)
 
 // cappedTTL is how long after its login a key expires under rulesFlags: the maximum age, and five minutes for requests in flight.
 const cappedTTL = time.Hour + 5*time.Minute
@@ -23,10 +26,12 @@ const anonymous = `{"cookie":{}}`
 
 // shoppers are visitors whose sessions one version stores under rulesFlags, and another continues.
 type shoppers struct {
-	group string // group tells their keys and names from those of other shoppers.
+	group    string // group tells their keys and names from those of other shoppers.
+	hasNames bool   // hasNames means that the nodes have namesFlags.
 
 	// These are the stamped values that requests in flight have yet to save.
 	lateCleanup, lateLogin string
+	lateSaves              []lateSave
 	// The aging user has logged in between these times.
 	loginSent, loginAnswered time.Time
 	devices                  map[string]device // These are Ann's devices in the first shop.
@@ -35,9 +40,9 @@ type shoppers struct {
 // underRules returns a check that stores the sessions of shoppers in the form of another check.
 func underRules(open func(*storedData) error) func(*storedData) error {
 	return func(d *storedData) error {
-		var s shoppers
+		s := shoppers{hasNames: d.hasNames}
 		d.contents = contents{
-			flags:  rulesFlags,
+			flags:  flagsOfShoppers(d.hasNames),
 			write:  func() error { return s.write(d.nodes[0]) },
 			verify: func() error { return s.verify(d.nodes[0]) },
 		}
@@ -51,12 +56,13 @@ func (s *shoppers) write(n *node) error {
 		task{"storing a logout that rewrites its session", func() error { return s.writeLogout(n) }},
 		task{"storing the time of a login", func() error { return s.writeAge(n) }},
 		task{"storing the users of sites", func() error { return s.writeSites(n) }},
+		task{"storing named entries", func() error { return s.writeNames(n) }},
 	)
 }
 
 // verify checks that all that was written has its effect. It ends sessions, so it works only once.
 func (s *shoppers) verify(n *node) error {
-	return errors.Join(s.verifyChanges(n), s.verifyLogout(n), s.verifyAge(n), s.verifySites(n))
+	return errors.Join(s.verifyChanges(n), s.verifyLogout(n), s.verifyAge(n), s.verifySites(n), s.verifyNames(n))
 }
 
 // writeChanges lets one request save the entry busy, and another a cart. The first will remove its entry again, and so save just what it

@@ -24,5 +24,6 @@
 // data lets a release write a disk, a directory archive, a PostgreSQL archive, an export and members' files, and requires today's
 // build to open each with everything in it, and with its effect: a block still blocks, and nothing expires early.
 // One disk comes from a node that was killed, and one archive from a standby that has taken over. Requests that a release has begun to
-// merge end with today's build, and a site that has missed an opening sets its disk aside. It needs PostgreSQL.
+// merge end with today's build, a login that a release could not confirm stays refused, and a site that has missed an opening sets its
+// disk aside. It needs PostgreSQL.
 package main

@@ -14,6 +14,8 @@ const (
 	sessionsProgram = "program/sessions" // the Go client of checkData
 	// interruptedProgram leaves the unfinished transactions of checkData. It was written for v0.3.
 	interruptedProgram = "program/interrupted"
+	// unconfirmedProgram leaves the tombstones of logins that could not be confirmed. It was written for v0.7.
+	unconfirmedProgram = "program/unconfirmed"
 )
 
 // apiPrograms returns the programs that were written for the version or an earlier one.
@@ -27,6 +29,8 @@ func (v *version) apiPrograms() []string {
 // dataPrograms returns the programs with which checkData fills a release.
 func (v *version) dataPrograms() []string {
 	switch {
+	case v.hasNames:
+		return []string{sessionsProgram, interruptedProgram, unconfirmedProgram}
 	case v.hasEvents:
 		return []string{sessionsProgram, interruptedProgram}
 	case v.hasStorage:

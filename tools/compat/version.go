@@ -22,6 +22,8 @@ const (
 	sitesRelease = "f94b82a2ea1d83b6b19f9cf7f9808cd4f929b52e"
 	// rulesRelease is v0.6, the first with the rules merge, lifetime: and site, a maximum age in the jars, and the openings of a standby.
 	rulesRelease = "4929fd32be6fe3c670a37046a8c983daf70c371c"
+	// namesRelease is v0.7, the first with the rules merge:NAME, and with tombstones of logins that could not be confirmed.
+	namesRelease = "c994cb0123597803d7b80e710a4c3721356b881f"
 )
 
 // The values of -from that choose from released.txt. Any other value is a revision.
@@ -49,6 +51,7 @@ type version struct {
 	hasUsers   bool   // it is usersRelease or later
 	hasSites   bool   // it is sitesRelease or later
 	hasRules   bool   // it is rulesRelease or later
+	hasNames   bool   // it is namesRelease or later
 }
 
 // checkOut extracts into dir the releases of a repository that from, the value of -from, chooses.
@@ -61,7 +64,7 @@ func checkOut(repository, from, dir string) (*versions, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, rev := range append(slices.Clone(revs), storageRelease, eventsRelease, usersRelease, sitesRelease, rulesRelease) {
+	for _, rev := range append(slices.Clone(revs), storageRelease, eventsRelease, usersRelease, sitesRelease, rulesRelease, namesRelease) {
 		if _, err := output(repository, "git", "cat-file", "-e", "--end-of-options", rev+"^{commit}"); err != nil {
 			if _, exited := errors.AsType[*exec.ExitError](err); !exited {
 				return nil, err
@@ -71,7 +74,7 @@ func checkOut(repository, from, dir string) (*versions, error) {
 	}
 	today := &version{
 		name: "today", tree: repository, work: filepath.Join(dir, "today"), bin: filepath.Join(repository, "bin", "compat"),
-		hasStorage: true, hasEvents: true, hasUsers: true, hasSites: true, hasRules: true,
+		hasStorage: true, hasEvents: true, hasUsers: true, hasSites: true, hasRules: true, hasNames: true,
 	}
 	v := &versions{today: today, complete: from == fromAll}
 	for i, rev := range revs {
@@ -143,7 +146,7 @@ func extract(repository, rev, work string) (*version, error) {
 	}
 	features := map[string]*bool{
 		storageRelease: &v.hasStorage, eventsRelease: &v.hasEvents, usersRelease: &v.hasUsers, sitesRelease: &v.hasSites,
-		rulesRelease: &v.hasRules,
+		rulesRelease: &v.hasRules, namesRelease: &v.hasNames,
 	}
 	for release, has := range features {
 		lacking, err := output(repository, "git", "rev-list", "-1", release, "^"+rev)
