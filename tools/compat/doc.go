@@ -18,8 +18,8 @@
 // Run these three through make, which builds today's jars and names Helm and the Tomcats in the environment.
 //
 // upgrade replaces the nodes of a release by today's, one at a time and under load. With -events it also does so with consumer
-// groups, and rolls back with a backlog. Of several releases, only the oldest with the Redis protocol and the newest are upgraded under
-// guard and with consumer groups.
+// groups, and rolls back with a backlog. Of the releases in released.txt, only the oldest with the Redis protocol and the newest are
+// upgraded under guard and with consumer groups. To do that with another, name it with -from.
 //
 // data lets a release write a disk, a directory archive, a PostgreSQL archive, an export and members' files, and requires today's
 // build to open each with everything in it, and with its effect: a block still blocks, and nothing expires early.

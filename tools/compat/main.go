@@ -13,7 +13,7 @@ var checks = map[string]func(*versions) error{"api": checkAPI, "upgrade": checkU
 func main() {
 	flags := flag.NewFlagSet("compat", flag.ExitOnError)
 	from := flags.String("from", fromAll, "`REV` to check against, or all, newest or older of the releases in released.txt")
-	flags.IntVar(&upgradeSlots, "slots", upgradeSlots, "`N` slots and requests a second in an upgrade with Go clients; 1024 needs an idle machine")
+	flags.IntVar(&upgradeSlots, "slots", upgradeSlots, "`N` slots and requests a second in the upgrades with Go clients; another value skips those with Redis clients, and 1024 needs an idle machine")
 	flags.StringVar(&upgradePolicies, "split", upgradePolicies, "`POLICIES` to upgrade under, with commas")
 	flags.BoolVar(&upgradeEvents, "events", false, "also upgrade and roll back with consumer groups")
 	flags.Usage = func() {

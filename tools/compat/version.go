@@ -42,16 +42,18 @@ type versions struct {
 
 // version is the source tree of a release, or of this checkout.
 type version struct {
-	name       string
-	tree       string // absolute; read-only
-	work       string // for its workspace and its nodes
-	bin        string // for what is built from it; it outlasts the check
-	hasStorage bool   // it is storageRelease or later
-	hasEvents  bool   // it is eventsRelease or later
-	hasUsers   bool   // it is usersRelease or later
-	hasSites   bool   // it is sitesRelease or later
-	hasRules   bool   // it is rulesRelease or later
-	hasNames   bool   // it is namesRelease or later
+	name         string
+	commit       string // It is empty for this checkout.
+	isSuperseded bool   // It was chosen from released.txt, which has a later release.
+	tree         string // absolute; read-only
+	work         string // for its workspace and its nodes
+	bin          string // for what is built from it; it outlasts the check
+	hasStorage   bool   // it is storageRelease or later
+	hasEvents    bool   // it is eventsRelease or later
+	hasUsers     bool   // it is usersRelease or later
+	hasSites     bool   // it is sitesRelease or later
+	hasRules     bool   // it is rulesRelease or later
+	hasNames     bool   // it is namesRelease or later
 }
 
 // checkOut extracts into dir the releases of a repository that from, the value of -from, chooses.
@@ -82,6 +84,7 @@ func checkOut(repository, from, dir string) (*versions, error) {
 		if err != nil {
 			return nil, err
 		}
+		release.isSuperseded = from == fromOlder || i < len(revs)-1
 		v.releases = append(v.releases, release)
 	}
 	return v, os.Mkdir(v.today.work, 0o700)
@@ -132,7 +135,8 @@ func extract(repository, rev, work string) (*version, error) {
 	if err != nil {
 		return nil, err
 	}
-	v.bin = filepath.Join(repository, "bin", "released", strings.TrimSpace(commit))
+	v.commit = strings.TrimSpace(commit)
+	v.bin = filepath.Join(repository, "bin", "released", v.commit)
 	if err := os.MkdirAll(v.tree, 0o700); err != nil {
 		return nil, err
 	}

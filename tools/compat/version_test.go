@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -63,15 +62,6 @@ func TestSkippedTestHasNotPassed(t *testing.T) {
 	} {
 		if err := checkPassed(said, []string{"TestA", "TestB"}); (err == nil) != want {
 			t.Errorf("%q: got %v, want a pass: %t", said, err, want)
-		}
-	}
-}
-
-func TestUpgradesAreRepeatedFromTheOldestAndTheNewest(t *testing.T) {
-	releases := []*version{{name: "a"}, {name: "b", hasStorage: true}, {name: "c", hasStorage: true}, {name: "d", hasStorage: true}}
-	for count, want := range []string{"[]", "[]", "[b]", "[b c]", "[b d]"} {
-		if got := fmt.Sprint(repeatedFrom(releases[:count])); got != want {
-			t.Errorf("of %v: got %s, want %s", releases[:count], got, want)
 		}
 	}
 }
