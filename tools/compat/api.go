@@ -21,7 +21,7 @@ type surface struct {
 
 // checkAPI prints the breaks between each release and today.
 func checkAPI(v *versions) error {
-	allowed, err := readExceptions("exceptions.txt")
+	allowed, err := v.exceptions()
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func checkAPI(v *versions) error {
 		all, broken = append(all, breaks...), broken || len(left) > 0
 	}
 	if _, unused := allowed.apply(all); len(unused) > 0 {
-		if v.complete {
+		if v.from == fromAll || v.from == fromNewest {
 			return fmt.Errorf("exceptions.txt excuses what does not differ: remove %q", unused)
 		}
 		fmt.Printf("these patterns of exceptions.txt match nothing, but may belong to other releases: %q\n", unused)
@@ -60,6 +60,21 @@ func checkAPI(v *versions) error {
 	}
 	fmt.Println("ok: what worked with each release works")
 	return nil
+}
+
+// exceptions returns the patterns of exceptions.txt that may excuse a difference. Against the newest release alone, these are only the
+// ones that came after it.
+func (v *versions) exceptions() (exceptions, error) {
+	all, err := readExceptions("exceptions.txt")
+	if err != nil || v.from != fromNewest {
+		return all, err
+	}
+	text, err := output(v.today.tree, "git", "show", v.releases[0].commit+":tools/compat/exceptions.txt")
+	if err != nil {
+		return nil, err
+	}
+	released, err := parseExceptions(text)
+	return all.without(released), err
 }
 
 // observe returns the surface of every version. All builds end before the first node starts, so that they do not starve it.

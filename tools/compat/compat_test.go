@@ -171,6 +171,25 @@ v0.3: Something else has changed.
 	}
 }
 
+func TestReleasedExceptionsExcuseNothing(t *testing.T) {
+	const before = "v0.2: -a and -b have changed.\n\tA reason.\n\tcheck: flag -a: *\n\tcheck: flag -b: *\n"
+	released, err := parseExceptions(before)
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, err := parseExceptions(before + "v0.3: -b has changed again, and so has -c.\n\tA reason.\n\tcheck: flag -b: *\n\tcheck: flag -c: *\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	left, unused := all.without(released).apply([]string{"flag -a: gone", "flag -b: gone"})
+	if diff := cmp.Diff([]string{"flag -a: gone"}, left); diff != "" {
+		t.Errorf("left, -want +got:\n%s", diff)
+	}
+	if diff := cmp.Diff([]string{"flag -c: *"}, unused); diff != "" {
+		t.Errorf("unused, -want +got:\n%s", diff)
+	}
+}
+
 func TestHelp(t *testing.T) {
 	const help = `DESCRIPTION
   what it does

@@ -11,7 +11,8 @@
 // api compares the Go API, the commands with their flags, settings, exit codes and JSON, the metrics, the warnings, and the replies to
 // Redis commands. Anything removed, renamed or changed is a break, unless exceptions.txt gives the reason. Additions are allowed. There
 // is no list of expected results: both versions are built from source and asked the same questions. It needs redis-py (Debian's
-// python3-redis) for the text of its lock scripts.
+// python3-redis) for the text of its lock scripts. With -from newest, only the exceptions that were added since that release count, and
+// each of their patterns must match. That is enough, because each release was compared with the one before.
 //
 // jars and charts are the other parts of make compat. They compare the Java API, the attributes of <Manager>, the Spring properties
 // and the Helm values, and allow no exceptions. java-sessions is the part of make stored-data-test that runs Tomcat and Spring Boot.

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 )
 
 // exception allows the differences that match a pattern.
 type exception struct {
+	release string // release is the name of the release that made the change.
 	text    string
 	pattern *regexp.Regexp
 }
@@ -47,7 +49,8 @@ func parseExceptions(text string) (exceptions, error) {
 	}
 	var all exceptions
 	for _, lines := range entries {
-		some, err := parseEntry(lines[1:])
+		release, _, _ := strings.Cut(lines[0], ":")
+		some, err := parseEntry(release, lines[1:])
 		if err != nil {
 			return nil, fmt.Errorf("exceptions.txt: %q: %w", lines[0], err)
 		}
@@ -57,7 +60,7 @@ func parseExceptions(text string) (exceptions, error) {
 }
 
 // parseEntry returns the patterns in the indented lines of an entry.
-func parseEntry(lines []string) (exceptions, error) {
+func parseEntry(release string, lines []string) (exceptions, error) {
 	var all exceptions
 	hasReason, hasCheck := false, false
 	for _, line := range lines {
@@ -69,7 +72,7 @@ func parseEntry(lines []string) (exceptions, error) {
 		hasCheck = true
 		if pattern != unobserved {
 			quoted := strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, ".*")
-			all = append(all, exception{pattern, regexp.MustCompile("^" + quoted + "$")})
+			all = append(all, exception{release, pattern, regexp.MustCompile("^" + quoted + "$")})
 		}
 	}
 	switch {
@@ -79,6 +82,13 @@ func parseEntry(lines []string) (exceptions, error) {
 		return nil, errors.New(`it does not say what make compat sees: add an indented line "check: PATTERN" or "check: none"`)
 	}
 	return all, nil
+}
+
+// without returns the exceptions that a release did not list yet. The others describe that release, so they excuse no difference from it.
+func (all exceptions) without(released exceptions) exceptions {
+	return slices.DeleteFunc(slices.Clone(all), func(e exception) bool {
+		return slices.ContainsFunc(released, func(old exception) bool { return old.release == e.release && old.text == e.text })
+	})
 }
 
 // apply returns the differences without an exception, and the exceptions that matched no difference.

@@ -37,7 +37,7 @@ const (
 type versions struct {
 	releases []*version // oldest first
 	today    *version
-	complete bool // releases has all of released.txt
+	from     string // the value of -from that chose the releases
 }
 
 // version is the source tree of a release, or of this checkout.
@@ -78,7 +78,7 @@ func checkOut(repository, from, dir string) (*versions, error) {
 		name: "today", tree: repository, work: filepath.Join(dir, "today"), bin: filepath.Join(repository, "bin", "compat"),
 		hasStorage: true, hasEvents: true, hasUsers: true, hasSites: true, hasRules: true, hasNames: true,
 	}
-	v := &versions{today: today, complete: from == fromAll}
+	v := &versions{today: today, from: from}
 	for i, rev := range revs {
 		release, err := extract(repository, rev, filepath.Join(dir, strconv.Itoa(i)))
 		if err != nil {
