@@ -1,17 +1,20 @@
 package repocheck
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/sessnode/sessnode/chaos"
+	"github.com/sessnode/sessnode/chaos/check"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
-// TestSuitesResume runs the functions of make test-all on the suites of a small repository.
-func TestSuitesResume(t *testing.T) {
+// TestSuites runs the functions of make test-all on the suites of a small repository.
+func TestSuites(t *testing.T) {
 	testenv.Slow(t)
 	for _, program := range []string{"bash", "git"} {
 		testenv.Program(t, program, program)
@@ -22,9 +25,28 @@ func TestSuitesResume(t *testing.T) {
 		t.Fatal(err)
 	}
 	testscript.Run(t, testscript.Params{
-		Files: []string{filepath.Join("testdata", "suites.txtar")},
+		Files: []string{filepath.Join("testdata", "suites.txtar"), filepath.Join("testdata", "failures.txtar")},
 		Setup: func(env *testscript.Env) error {
+			if err := writeChaosReports(env.WorkDir); err != nil {
+				return err
+			}
 			return os.WriteFile(filepath.Join(env.WorkDir, "suites"), functions, 0o644)
 		},
 	})
+}
+
+// writeChaosReports writes what a chaos run prints for the violation of a guarantee, into a file with the guarantee's name.
+func writeChaosReports(dir string) error {
+	for _, guarantee := range []check.Guarantee{check.G1, check.G2, check.G12, check.G14} {
+		var result chaos.Result
+		result.Verdicts = []check.Verdict{{Guarantee: guarantee, Check: "some", Result: check.Violated, Found: 1}}
+		var report bytes.Buffer
+		if err := result.Print(&report); err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(dir, string(guarantee)), report.Bytes(), 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
 }
