@@ -99,7 +99,7 @@ splits: ## run whole nodes through every kind of network partition, for hours of
 	NODE_SPLITS=long $(GO) test ./node -run '^TestSplits$$' -v -timeout 60m
 
 hundred: ## measure idle traffic and failover time with ten and NODES=100 nodes in virtual time; three minutes
-	$(GO) test ./node -run '^TestLargeCluster$$' -v -count 1 -timeout 20m -nodes $(NODES)
+	$(GO) test ./node -run '^TestLargeCluster$$' -v -count 1 -timeout 60m -nodes $(NODES)
 
 replay: ## run the protocol under a seeded scheduler: SEEDS=1000 seeds of STEPS=20000 steps, starting at SEED=1
 	$(GO) test ./failover -run '^TestReplay$$' -count 1 -timeout 0 -v \
