@@ -67,9 +67,10 @@ else
 	$(RACE) -cpu 1 $$($(GO) list $(STARTING_GOROUTINES) | grep -Ev '$(PROCESSES)|/store/archive$$')
 endif
 
-# One package at a time: nodes take ten times the CPU time here, and two clusters at once would be overloaded.
+# One package at a time: nodes take ten times the CPU time here, and two clusters at once would be overloaded. The tests under chaos build
+# their nodes without the detector, so they are left out.
 race-processes:
-	$(RACE) -p 1 $$($(GO) list ./... | grep -E '$(PROCESSES)')
+	$(RACE) -p 1 ./cmd/sessnode/... ./child/... ./examples/...
 
 # The packages with slow tests or with seeds. The one for PostgreSQL is left to archive-test.
 SHORTENED = $(GO) list $(filter-out ./store/archive/postgres/ $(NESTED:%=./%%),$(sort $(dir $(shell \
@@ -106,8 +107,8 @@ replay: ## run the protocol under a seeded scheduler: SEEDS=1000 seeds of STEPS=
 		-replay.seeds $(SEEDS) -replay.steps $(STEPS) -replay.first $(SEED)
 
 # A number of inputs, not a time: when that ends, Go before 1.27 now and then fails a target that found nothing (golang/go#75804).
-fuzz: ## every fuzz target in turn, each with RUNS=100000 inputs
-	@list=$$($(GO) test -list '^Fuzz' ./...) || { echo "$$list"; exit 1; }; \
+fuzz: ## every fuzz target in turn, each with RUNS=100000 inputs; FUZZED=./wire runs those of one package
+	@list=$$($(GO) test -list '^Fuzz' $(or $(FUZZED),./...)) || { echo "$$list"; exit 1; }; \
 	echo "$$list" | awk '/^Fuzz/ { name[n++] = $$1 } /^ok/ { for (i = 0; i < n; i++) print $$2, name[i]; n = 0 }' | \
 	while read -r package name; do \
 		echo "$$package $$name"; \

@@ -14,8 +14,8 @@ bin/java/built: $(shell find java/*/src/main integration/java/shop integration/j
 
 java-run: java-unit-run java-sites-run # the tests, after java-build; with ALL=1 they need root and an idle machine
 
-java-unit-run: build # the part of java-run that is written in Java
-	$(MAVEN_JAVA) $(if $(ALL),-Pall) test
+java-unit-run: build # the part of java-run that is written in Java; JUNIT_TAG=slow runs only what ALL=1 adds
+	$(MAVEN_JAVA) $(if $(ALL),-Pall) $(if $(JUNIT_TAG),-Dgroups=$(JUNIT_TAG)) test
 ifneq ($(ALL),)
 	$(MAKE) java-virtual-run
 endif
