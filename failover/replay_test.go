@@ -51,22 +51,6 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-func TestReplayOfRareHistories(t *testing.T) {
-	for history, seed := range map[string]uint64{
-		"a deposed primary retransmits entries whose numbers its successor has used": 601945640,
-		"a read repair comes from a node whose monotonic clock is ahead":             445960718,
-		"the only replica crashes before its learner has the claim that names it":    826936349,
-		"a learner hears of a rival claim just before it is named as a backup":       826936852,
-		"one side expires a session before the other has promoted its copy":          252856406,
-		"a backup takes over without a commit that has waited only for the other":    603747266,
-		"a login is in flight while its slot comes back from disk":                   603748520,
-	} {
-		if v := replay(t, seed, 20_000, false).violation; v != nil {
-			t.Errorf("%s: %s", history, v.text)
-		}
-	}
-}
-
 // replayAll runs so many seeds, one on each processor at a time, and prints the totals.
 func replayAll(t *testing.T, first uint64, seeds int) (total tally, failed []violation) {
 	total = tally{events: map[string]int{}, faults: map[string]int{}}

@@ -272,7 +272,7 @@ func TestClockJumps(t *testing.T) {
 var noName = table.Detached(&Session{})
 
 // TestSurrenderedPrimaryExpiresNothing: a primary that has offered its slot to a backup appends nothing. Otherwise two
-// entries could have the same number: its own, and the first of the next primary (seed 206481 of the replay).
+// entries could have the same number: its own, and the first of the next primary.
 func TestSurrenderedPrimaryExpiresNothing(t *testing.T) {
 	r := newRig(t, 2, nil)
 	c := create("a")
