@@ -46,7 +46,7 @@ type shopper struct {
 	tried           int             // the highest n that was sent
 	logoutID        string          // if a logout was sent
 	promises        []promise       // of each acknowledged commit, the logout included
-	isLogoutDivided bool            // a side of a partition accepted its logout
+	isLogoutSilent  bool            // a side of a partition accepted its logout, and produced no event
 	isUnobserved    bool            // it was changed on a node that had not heard of the groups
 }
 
