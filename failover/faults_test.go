@@ -60,19 +60,23 @@ func TestEvictsBackupThatGrantsNothing(t *testing.T) {
 	}
 }
 
-// TestRestoresCopiesPastABadPath: two members could take a copy, and the one that is preferred hears nothing from the
-// primary. The other must get the copy.
+// TestRestoresCopiesPastABadPath: two members could take a copy, and the one that the primary chooses hears nothing from it from then on.
+// The other must get the copy.
 func TestRestoresCopiesPastABadPath(t *testing.T) {
-	w := formed(t, worldConfig{seed: 3, nodes: 4, slots: 8, backups: 1, expect: 4})
-	w.load(20, 0, 0)
-	w.run(time.Second)
-	w.cutOneWay("n1", "n2", cutDrop)
-	w.run(12 * time.Second)
-	for slot := range uint32(8) {
-		if claim := w.nodes["n3"].core.Claim(slot); len(claim.Backups) == 0 {
-			t.Errorf("slot %d has one copy after 12 s:\n%s", slot, w.describe(slot))
+	r := newTrial(t, worldConfig{seed: 1, nodes: 4, slots: 8, backups: 1})
+	var chosen *simNode
+	r.hooks.onSend = func(_, to *simNode, m replica.Message) {
+		if s, isCopy := m.(*replica.Snapshot); isCopy && s.Slot == r.slot && chosen == nil {
+			chosen = to
+			r.cutOneWay(r.primary.name, chosen.name, cutDrop)
 		}
 	}
+	r.kill(r.backups[0].name, time.Second)
+	r.await("the primary chooses a member", 5*time.Second, func() bool { return chosen != nil })
+	r.await("the other member is the backup", 12*time.Second, func() bool {
+		claim := r.primary.core.Claim(r.slot)
+		return claim.Primary == r.primary.self.Boot && len(claim.Backups) == 1 && !claim.Holds(chosen.self.Boot)
+	})
 }
 
 // TestForgottenLearnersGiveWay: a node pauses while it receives as many transfers as it allows, and the primaries

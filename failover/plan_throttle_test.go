@@ -72,12 +72,18 @@ func TestCopiesGoPastAnUnresponsiveMember(t *testing.T) {
 	w := formed(t, worldConfig{seed: 3, nodes: 4, slots: 32, backups: 1, expect: 4})
 	l := w.load(20, 0, 0)
 	w.run(time.Second)
+	wasChosen := false
 	w.hooks.drop = func(_, to *simNode, m replica.Message) bool {
-		_, ok := m.(*replica.Snapshot)
-		return ok && to.name == "n2"
+		_, isCopy := m.(*replica.Snapshot)
+		isLost := isCopy && to.name == "n2"
+		wasChosen = wasChosen || isLost
+		return isLost
 	}
 	w.kill("n4", time.Second)
 	w.run(2 * time.Second)
 	w.settled(12 * time.Second)
+	if !wasChosen {
+		t.Fatal("no primary has chosen n2 for a copy")
+	}
 	w.finish(l)
 }

@@ -21,6 +21,10 @@
 // package, and the replay does not run. A line "Seed" names the seed that the replay tries first, which only saves time: copy it from the
 // table of results.
 //
+// Do not keep a seed as the only test of a rule, because any change of the protocol changes its history. Write a trial that builds the
+// history. The mutants named check-* change the replay's own checks: their trials show that an excuse is needed, and is no wider than the
+// guarantee allows.
+//
 // With a line "Redis: redis-lock" the mutant runs only in the lab, under the Redis workloads, and the check of that name must catch it.
 // With a line "Split: guard" it runs only in the lab too, on five nodes under guard, and some check must catch it. With a line "Check:
 // unnoticed" it runs only in the lab, and the check of that name must catch it.
