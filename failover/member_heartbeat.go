@@ -137,6 +137,9 @@ func (c *Core) receiveHeartbeatReply(now replica.Instant, from replica.Boot, m *
 	p.heartbeats.repliedAt = now.Mono
 	if m.Sent <= now.Mono {
 		p.heartbeats.answered = max(p.heartbeats.answered, m.Sent)
+		if now.Mono-m.Sent > c.cfg.Lease/4 {
+			p.heartbeats.lateAt = now.Mono
+		}
 		if !m.StoreLags {
 			p.heartbeats.savedAt = max(p.heartbeats.savedAt, m.Sent)
 		}
