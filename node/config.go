@@ -104,6 +104,9 @@ type Config struct {
 	// rejects new and growing sessions with replica.ErrOverCapacity. Default none.
 	Quotas map[string]replica.Quota
 	Lease  time.Duration // Lease must be the same on all members; see failover.Config. The default is 300 ms.
+	// KeepIllMembers leaves its slots with a member that is slow, lossy, flapping or crashing again and again. By default such a member is
+	// set aside, and the others take its slots over. If it is true on one member, no member is set aside.
+	KeepIllMembers bool
 
 	Key    wire.Key   // Key is the cluster key. The default is the development key, which works only on loopback.
 	Accept []wire.Key // Accept lists additional keys to accept during a key rotation.

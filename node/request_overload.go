@@ -68,6 +68,9 @@ func (o *overload) update(now time.Duration) {
 	o.queueWaits, o.commitTimes = 0, 0
 }
 
+// lacksCPU reports whether requests are shed because of this node's own queue. Slow commits may be the fault of an ill backup.
+func (o *overload) lacksCPU() bool { return o.refusedShare > 0 && !o.slowCommits }
+
 // shouldRefuse decides about one request. Refusals are spread evenly.
 func (o *overload) shouldRefuse() bool {
 	if o.refusedShare == 0 {

@@ -24,18 +24,20 @@ type Happening struct {
 
 // Events that do not come from the core.
 const (
-	eventMemberUp   = "member up"
-	eventMemberDown = "member down"
-	eventMemberLeft = "member left"
-	eventTakeover   = "slot taken over" // eventTakeover means that Peer took a slot from another member.
-	eventConflict   = "acknowledged write given up in a merge"
+	eventMemberUp    = "member up"
+	eventMemberDown  = "member down"
+	eventMemberLeft  = "member left"
+	eventMemberAside = "member set aside"
+	eventMemberBack  = "member no longer set aside"
+	eventTakeover    = "slot taken over" // eventTakeover means that Peer took a slot from another member.
+	eventConflict    = "acknowledged write given up in a merge"
 )
 
 // severeKinds need an operator's attention.
 var severeKinds = map[string]bool{
 	eventMemberDown: true, eventConflict: true, string(failover.EventLost): true, string(failover.EventFenced): true,
 	string(failover.EventClockOff): true, string(failover.EventClockDisputed): true, string(replica.EventDiffers): true,
-	string(failover.EventOutdated): true,
+	string(failover.EventOutdated): true, eventMemberAside: true,
 }
 
 const (

@@ -20,7 +20,8 @@ type ownPauses struct {
 // notePause counts and logs a pause that has just ended. Call it before Core.Tick. Node.mu is held.
 func (n *Node) notePause(now replica.Instant) {
 	least, most, stalled := n.core.Stall(now)
-	if !stalled || n.ticker.last == 0 { // the time between New and Run is not a pause
+	isFirst := n.ticker.last == 0 // the time between New and Run is not a pause
+	if !stalled || isFirst || n.ticker.wasSkipped {
 		return
 	}
 	p := &n.telemetry.pauses

@@ -1,0 +1,141 @@
+package node
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/node/internal/aside"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// This file connects package aside, which has the rules for setting an ill member aside, with gossip and the core.
+
+const (
+	// asideReason is why a node that is set aside is not ready.
+	asideReason = "is set aside, because the other members find it unreliable"
+	// opinionRepeatedFor is how long a changed opinion is announced again every second. The member that it concerns misses many packets.
+	opinionRepeatedFor = 10 * time.Second
+)
+
+// illness is the node's part in setting members aside. Node.mu guards it.
+type illness struct {
+	witness  aside.Witness
+	capacity aside.Capacity
+	silence  aside.Silence
+
+	opinion     aside.Opinion // opinion is what this node publishes.
+	repeatUntil time.Duration // repeatUntil is an Instant.Mono.
+	aside       string        // aside names the member that is set aside, or is empty.
+}
+
+// updateOpinion judges the members and this node's capacity, and reports whether gossip should repeat the result.
+func (n *Node) updateOpinion(alive []meta) (isRecent bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.noteSilentMembers(alive)
+	now, ill := n.cfg.Clock().Mono, &n.illness
+	opinion := aside.Opinion{TakesPart: true, Blames: ill.witness.Blame(now), IsAtCapacity: ill.capacity.IsReached(now, n.resourceUse())}
+	if !n.cfg.KeepIllMembers && opinion != ill.opinion {
+		ill.opinion, ill.repeatUntil = opinion, now+opinionRepeatedFor
+	}
+	return now < ill.repeatUntil
+}
+
+// noteSilentMembers records a lapse for each member that gossip reaches, but whose connection stands still, as it does under heavy loss.
+// A member that is in no cluster yet answers no heartbeats. Node.mu is held.
+func (n *Node) noteSilentMembers(alive []meta) {
+	now := n.cfg.Clock()
+	for _, m := range alive {
+		mustAnswer := m.boot != n.self.Boot && m.cluster != 0 && m.cluster == n.core.Cluster() && !n.core.HasLeft(m.boot)
+		if mustAnswer && n.core.Silence(now, m.boot) > 2*n.cfg.Lease {
+			n.illness.witness.NoteLapse(now.Mono, m.name)
+		}
+	}
+}
+
+// resourceUse describes the use of this node's resources. Node.mu is held.
+func (n *Node) resourceUse() aside.Load {
+	l := aside.Load{IsShedding: n.requests.overload.lacksCPU(), Copies: n.cfg.backups() + 1, IsOneAside: n.illness.aside != ""}
+	if use := n.core.MemoryUse(); use.LimitBytes > 0 {
+		l.MemoryShare = float64(use.UsedBytes()-use.EvictableBytes) / float64(use.LimitBytes)
+	}
+	for _, m := range n.members.alive {
+		l.Members += oneIf(!m.Draining)
+	}
+	return l
+}
+
+// chooseAside decides which member is set aside, and returns the live members with that one as draining.
+func (n *Node) chooseAside(alive []meta) []replica.Member {
+	opinions := make([]aside.Member, 0, len(alive))
+	for _, m := range alive {
+		opinions = append(opinions, aside.Member{Name: m.name, IsDraining: m.member().Draining, Opinion: m.opinion()})
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.setAside(aside.Choose(opinions, max(n.cfg.MinCopies, n.fewestVoters())))
+	members := make([]replica.Member, 0, len(alive))
+	for _, m := range alive {
+		member := m.member()
+		member.Draining = member.Draining || m.name == n.illness.aside
+		members = append(members, member)
+	}
+	return members
+}
+
+// fewestVoters returns how many members make a majority under guard, or zero. Node.mu is held.
+func (n *Node) fewestVoters() int {
+	if guard := n.guardStatus(); guard != nil {
+		return fewestForMajority(guard.Voters)
+	}
+	return 0
+}
+
+// setAside records and reports a change of the member that is set aside. Node.mu is held.
+func (n *Node) setAside(name string) {
+	before := n.illness.aside
+	if name == before {
+		return
+	}
+	now := n.cfg.Clock()
+	n.illness.aside = name
+	if before != "" {
+		n.log.Info(eventMemberBack, "peer", before)
+		n.telemetry.recentEvents.add(timeOf(now.Wall), eventMemberBack, before, 1)
+	}
+	if name != "" {
+		n.log.Warn(eventMemberAside, "peer", name, "remedy", "repair its network or its machine, or stop it")
+		n.telemetry.recentEvents.add(timeOf(now.Wall), eventMemberAside, name, 1)
+	}
+}
+
+// isAside reports whether this node is the one that is set aside. Node.mu is held.
+func (n *Node) isAside() bool { return n.illness.aside == n.self.Name }
+
+// isSilent reports whether the core's messages are dropped, so that the other members take over. Node.mu is held.
+func (n *Node) isSilent(now replica.Instant) bool { return n.illness.silence.Holds(now.Mono) }
+
+// updateSilence begins or ends the silence of a node that is set aside. Node.mu is held.
+func (n *Node) updateSilence(now replica.Instant) {
+	n.illness.silence.Update(now.Mono, n.isAside() && n.isReplaceable(), n.cfg.Lease)
+}
+
+// isReplaceable reports whether this node is a replica of some slot, and each such slot has another live replica. Node.mu is held.
+func (n *Node) isReplaceable() bool {
+	isOtherLive := func(b replica.Boot) bool {
+		_, isAlive := n.core.Member(b)
+		return isAlive && b != n.self.Boot
+	}
+	isReplica := false
+	for slot := range uint32(n.cfg.Slots) {
+		claim := n.core.Claim(slot)
+		if !claim.Holds(n.self.Boot) {
+			continue
+		}
+		if !isOtherLive(claim.Primary) && !slices.ContainsFunc(claim.Backups, isOtherLive) {
+			return false
+		}
+		isReplica = true
+	}
+	return isReplica
+}

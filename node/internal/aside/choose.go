@@ -1,0 +1,48 @@
+package aside
+
+// witnessesMin is how many members must blame the same one. A bad link has only one witness at each end.
+const witnessesMin = 2
+
+// Member is what a live member has published by gossip.
+type Member struct {
+	Name       string
+	IsDraining bool
+	Opinion
+}
+
+// Opinion is a member's part in the decision. The zero value is that of a member of v0.7 or older.
+type Opinion struct {
+	// TakesPart means that the member sets others aside. Unless all do, none does, because they would place the slots differently.
+	TakesPart bool
+	// IsAtCapacity means that the member lacks the memory or the CPU time for a share of another member's slots.
+	IsAtCapacity bool
+	Blames       Blame
+}
+
+// Choose returns the name of the member to set aside, or "" if there is none. needed is how many members must remain that do not drain.
+// All members that have heard the same gossip choose alike.
+func Choose(members []Member, needed int) string {
+	witnesses := map[Blame]int{}
+	for _, m := range members {
+		if !m.TakesPart {
+			return ""
+		}
+		witnesses[m.Blames]++
+	}
+	var blamed []string
+	remaining := 0
+	for _, m := range members {
+		switch {
+		case witnesses[BlameOf(m.Name)] >= witnessesMin:
+			blamed = append(blamed, m.Name)
+		case m.IsAtCapacity:
+			return ""
+		case !m.IsDraining:
+			remaining++
+		}
+	}
+	if len(blamed) != 1 || remaining < max(needed, witnessesMin) {
+		return ""
+	}
+	return blamed[0]
+}

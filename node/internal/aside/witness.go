@@ -1,0 +1,95 @@
+package aside
+
+import (
+	"hash/crc32"
+	"math/bits"
+	"time"
+)
+
+const (
+	// lapsesMin is in how many of the last 64 seconds a member must have had a lapse before it is blamed. One crash or outage causes one to
+	// three, and failover deals with that alone.
+	lapsesMin = 5
+	// leadMin is how many times as many lapses as any other the blamed member must have. A node that finds several members late is ill
+	// itself, or the whole network is.
+	leadMin = 3
+)
+
+// Blame identifies a blamed member in gossip, whose metadata has no room for a second name. Zero means nobody.
+type Blame uint32
+
+// BlameOf returns the Blame for a member's name.
+func BlameOf(name string) Blame { return Blame(max(crc32.ChecksumIEEE([]byte(name)), 1)) }
+
+// Witness records the lapses of the other members, and blames the one that stands out. Times are readings of a monotonic clock. The zero
+// value is ready for use.
+type Witness struct {
+	// lapses is keyed by name, so that it outlasts a member's restart. Blame removes the members that have had no lapse for a minute.
+	lapses map[string]lapses
+	blamed string
+	// lastBlamed is the only member that may be blamed, until no member is unreliable. If requests overload a node, they overload its
+	// successor too, and blaming that one next would drive out one node after another.
+	lastBlamed string
+}
+
+// lapses has a bit for each of the 64 seconds up to last, which is set if the member had a lapse in it.
+type lapses struct {
+	bits uint64
+	last time.Duration // last is in whole seconds.
+}
+
+func (l lapses) at(now time.Duration) lapses {
+	second := now.Truncate(time.Second)
+	return lapses{l.bits << max((second-l.last)/time.Second, 0), second}
+}
+
+// NoteReply records the answer to a heartbeat. It is a lapse if it takes so long that the lease of the heartbeat before, which was sent a
+// third of a lease earlier, has expired meanwhile. A member that is distant but keeps its leases has no lapses.
+func (w *Witness) NoteReply(now time.Duration, name string, roundTrip, lease time.Duration) {
+	if roundTrip > lease*2/3 {
+		w.NoteLapse(now, name)
+	}
+}
+
+// NoteLapse records that a member was late, has vanished, or has restarted without leaving.
+func (w *Witness) NoteLapse(now time.Duration, name string) {
+	if w.lapses == nil {
+		w.lapses = map[string]lapses{}
+	}
+	l := w.lapses[name].at(now)
+	l.bits |= 1
+	w.lapses[name] = l
+}
+
+// Blame returns the member that has far more lapses than all others. A blame ends when another member has lapses too, or when the blamed one
+// has had none for 64 seconds. Call it about once a second.
+func (w *Witness) Blame(now time.Duration) Blame {
+	worst, most, runnerUp := w.rank(now)
+	isUnreliable := most >= lapsesMin || most > 0 && worst == w.blamed
+	standsOut := most >= leadMin*runnerUp
+	w.blamed = ""
+	switch {
+	case !isUnreliable:
+		w.lastBlamed = ""
+		return 0
+	case !standsOut, w.lastBlamed != "" && w.lastBlamed != worst:
+		return 0
+	}
+	w.blamed, w.lastBlamed = worst, worst
+	return BlameOf(worst)
+}
+
+// rank returns the member with the most lapses, their number, and the most that any other member has. It forgets those without lapses.
+func (w *Witness) rank(now time.Duration) (worst string, most, runnerUp int) {
+	for name, l := range w.lapses {
+		count := bits.OnesCount64(l.at(now).bits)
+		if count == 0 {
+			delete(w.lapses, name)
+		}
+		runnerUp = max(runnerUp, min(count, most))
+		if count > most {
+			worst, most = name, count
+		}
+	}
+	return worst, most, runnerUp
+}
