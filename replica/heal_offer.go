@@ -73,6 +73,10 @@ func (s *Slot) OfferNext(now Instant, to Boot, id uint64, fx *Effects) (sizeByte
 	}
 	m := &Offer{Slot: s.num}
 	if o.to != to || o.unanswered {
+		repeatsFirstChunk := o.to == to && o.nextChunk == 1
+		if repeatsFirstChunk { // A late answer still counts, or a node with a round trip above offerRetrySoon would never get one.
+			id = o.id
+		}
 		*o = offering{diverged: o.diverged, id: id, to: to, announced: o.announced && o.to == to}
 		m.Lineage = s.lineage
 		// The primary that a stale replica followed last has everything that the stale replica has.

@@ -1,0 +1,52 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A primary is replaced while it is cut off, and returns. It lists its sessions only if its successor lacks one of its writes.
+func TestDeposedPrimaryOffersOnlyWhatIsMissing(t *testing.T) {
+	for _, hasOwnWrite := range []bool{false, true} {
+		r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
+		r.fate = r.mute(r.primary)
+		want := "old"
+		if hasOwnWrite {
+			want = "new"
+			r.set(r.primary, want, replica.DurableNone)
+		}
+		r.await("the backup serves", 3*time.Second, func() bool { return r.serves(r.backups[0], r.slot) })
+		hasListed := false
+		r.fate = func(from, _ *simNode, m replica.Message) fate {
+			offer, isOffer := m.(*replica.Offer)
+			hasListed = hasListed || isOffer && from == r.primary && offer.Slot == r.slot && len(offer.Items) > 0
+			return pass
+		}
+		r.await("the stale copy is dropped", 3*time.Second, func() bool {
+			role := r.primary.core.Role(r.slot)
+			return role != replica.Primary && role != replica.Holder
+		})
+		if got := r.value(r.backups[0]); got != want || hasListed != hasOwnWrite {
+			t.Errorf("with a write of its own: %t; it has listed its sessions: %t; the value is %q, want %q", hasOwnWrite, hasListed, got, want)
+		}
+	}
+}
+
+// The answer to an offer takes longer than the stale replica waits before it repeats the offer.
+func TestSlowStaleReplicaCompletesItsOffer(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
+	r.fate = r.mute(r.primary)
+	r.await("the backup serves", 3*time.Second, func() bool { return r.serves(r.backups[0], r.slot) })
+	r.fate = func(from, to *simNode, m replica.Message) fate {
+		if _, isReply := m.(*replica.OfferReply); !isReply {
+			return pass
+		}
+		late := &parcel{from: from, to: to, link: r.path(from, to).link, sent: from.instant(r.now).Mono, m: m}
+		r.after(400*time.Millisecond, func() { r.receive(late) })
+		return drop
+	}
+	r.await("the primary steps down", time.Second, func() bool { return r.primary.core.Role(r.slot) == replica.Holder })
+	r.await("the stale copy is dropped", 2*time.Second, func() bool { return r.primary.core.Role(r.slot) != replica.Holder })
+}
