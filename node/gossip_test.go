@@ -49,3 +49,44 @@ func TestGossipFollowsTheLease(t *testing.T) {
 		})
 	}
 }
+
+// Memberlist calls a member dead that answers heartbeats, as after the rumour of a node that was cut off.
+func TestRumourRemovesNoMemberThatAnswers(t *testing.T) {
+	runCluster(t, 3, nil, func(c *cluster) {
+		c.wait(10 * time.Second)
+		n := c.nodes[0].node
+		n.HearOfDeath(c.nodes[1].node.Member())
+		time.Sleep(3 * time.Second)
+		if s := n.Status(); len(s.Members) != 3 || n.Connected() != 2 {
+			t.Fatalf("after the rumour, n1 has %d members and %d connections", len(s.Members), n.Connected())
+		}
+		c.kill(1)
+		time.Sleep(2 * time.Second)
+		if s := n.Status(); len(s.Members) != 2 {
+			t.Errorf("after the crash, n1 has %d members", len(s.Members))
+		}
+	})
+}
+
+// A node that was cut off has failed many probes. If its health score stayed high, it would notice the next crash several times later.
+func TestGossipRecoversFromFailedProbes(t *testing.T) {
+	testenv.Slow(t)
+	runCluster(t, 3, nil, func(c *cluster) {
+		c.wait(10 * time.Second)
+		n := c.nodes[0].node
+		c.net.Isolate(host(1))
+		time.Sleep(3 * time.Second)
+		if n.GossipHealthScore() == 0 {
+			t.Fatal("the outage has not raised the health score")
+		}
+		c.net.Heal()
+		time.Sleep(20 * time.Second)
+		c.net.Isolate(host(1))
+		time.Sleep(600 * time.Millisecond)
+		c.net.Heal()
+		time.Sleep(20 * time.Second)
+		if got := n.GossipHealthScore(); got != 0 {
+			t.Errorf("the health score is %d, want 0", got)
+		}
+	})
+}

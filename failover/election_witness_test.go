@@ -1,0 +1,67 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A backup is cut off for longer than it takes to suspect its primary, but gossip still lists the others.
+func TestCutOffBackupDoesNotPromoteItself(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
+	backup, asked := r.backups[0], false
+	r.fate = func(from, to *simNode, m replica.Message) fate {
+		_, isAsk := m.(*replica.Ask)
+		asked = asked || isAsk && from == backup
+		return r.mute(backup)(from, to, m)
+	}
+	r.run(1200 * time.Millisecond)
+	if !asked {
+		t.Fatal("the backup has begun no election")
+	}
+	if claim := backup.core.Claim(r.slot); claim.Primary != r.primary.self.Boot {
+		t.Errorf("the backup has promoted itself:\n%s", r.describe(r.slot))
+	}
+}
+
+// delayReplies cuts the link between the primary and its backup, and delays the third member's heartbeat replies to the primary.
+func (r *trial) delayReplies(by time.Duration) {
+	r.fate = func(from, to *simNode, m replica.Message) fate {
+		_, isReply := m.(*replica.HeartbeatReply)
+		switch {
+		case from == r.primary && to == r.backups[0], from == r.backups[0] && to == r.primary:
+			return drop
+		case isReply && to == r.primary:
+			r.after(by, r.release)
+			return keep
+		}
+		return pass
+	}
+}
+
+func (r *trial) hasEvicted() bool {
+	return !r.primary.core.Claim(r.slot).Holds(r.backups[0].self.Boot)
+}
+
+// The primary cannot reach its backup, and gets its lease from the third member only with a delay. Its own network may be at fault.
+func TestEvictionNeedsAWitness(t *testing.T) {
+	for _, end := range []struct {
+		name string
+		do   func(r *trial)
+	}{
+		{"the third member is on time again", func(r *trial) { r.delayReplies(time.Millisecond) }},
+		{"gossip reports the backup as dead", func(r *trial) { r.kill(r.backups[0].name, 100*time.Millisecond) }},
+	} {
+		t.Run(end.name, func(t *testing.T) {
+			r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
+			r.delayReplies(90 * time.Millisecond)
+			r.run(3 * time.Second)
+			if r.hasEvicted() {
+				t.Fatalf("the primary has left itself with the only copy:\n%s", r.describe(r.slot))
+			}
+			end.do(r)
+			r.await("the eviction", 2*time.Second, r.hasEvicted)
+		})
+	}
+}
