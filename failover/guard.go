@@ -98,11 +98,21 @@ func (c *Core) giveUpAfter() time.Duration {
 
 // awaitsReplica reports whether a slot without a live replica must stay closed for now. answered says which members have
 // reported their copies. Any voter may be a former replica that has the only remaining copy.
+//
+// Suppose that the primary A crashes, its backup B is stopped before it takes over, and A returns. B is no voter any more, but only its disk
+// has the commits of A's last second. So the slot also waits for the disk of every replica.
 func (c *Core) awaitsReplica(now replica.Instant, s *slot, answered func(replica.Boot) bool) bool {
 	isSilent := func(b replica.Boot) bool { return c.mayHoldCopy(b) && !answered(b) }
+	mayReturn := func(b replica.Boot) bool { return isSilent(b) || c.awaitsStore(b, &s.claim) }
 	mayHaveLeftover := func(v replica.Member) bool { return isSilent(v.Boot) && !c.hasEnded(v) }
-	return (slices.ContainsFunc(s.claim.Replicas(), isSilent) || slices.ContainsFunc(c.guard.roster.voters, mayHaveLeftover)) &&
+	return (slices.ContainsFunc(s.claim.Replicas(), mayReturn) || slices.ContainsFunc(c.guard.roster.voters, mayHaveLeftover)) &&
 		(s.lostSince == 0 || now.Mono-s.lostSince <= c.giveUpAfter())
+}
+
+// awaitsStore reports whether the guard policy waits for the disk of a failed replica. It does only if an operator can end that wait by
+// forgetting members by name.
+func (c *Core) awaitsStore(b replica.Boot, claim *replica.Claim) bool {
+	return c.guardActive() && len(c.awaitedStores(b, claim)) > 0
 }
 
 // awaitedBy returns the names of the members that a slot without a live replica is waiting for under the guard policy.
@@ -111,10 +121,9 @@ func (c *Core) awaitedBy(now replica.Instant, s *slot) (names []string) {
 		return nil
 	}
 	for _, b := range s.claim.Replicas() {
-		switch i := c.voterIndex(b); {
-		case i >= 0 && c.suspect(now, b) && !c.hasEnded(c.guard.roster.voters[i]):
+		if i := c.voterIndex(b); i >= 0 && c.suspect(now, b) && !c.hasEnded(c.guard.roster.voters[i]) {
 			names = append(names, c.guard.roster.voters[i].Name)
-		case !s.isOfClaim(s.claim) && now.Mono-s.lostSince > 2*c.cfg.LostAfter: // by then another replica would have recovered it from disk
+		} else {
 			names = append(names, c.awaitedStores(b, &s.claim)...)
 		}
 	}
