@@ -137,6 +137,13 @@ func HasLoggedOut(base, next *Session) bool {
 	return len(last) > 0 && bytes.Equal(last, Principal(base)) && !bytes.Equal(last, Principal(next))
 }
 
+// RemovesUser is HasLoggedOut for callers that lack the base: it reports whether the last write of s has removed or replaced the user. s is a
+// whole session, or what that write has changed. Later writes keep AttrLastPrincipal, but not with their own timestamp.
+func RemovesUser(s *Session) bool {
+	i, ok := Find(s, AttrLastPrincipal)
+	return ok && !s.Attrs[i].Deleted && s.Attrs[i].Stamp == s.Stamp
+}
+
 // IsSingleValue reports whether a session holds one value in place of attributes, as a Redis string does.
 func IsSingleValue(s *Session) bool {
 	_, ok := s.Get(AttrRedisString)

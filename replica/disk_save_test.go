@@ -1,0 +1,90 @@
+package replica
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+)
+
+// newDiskRig returns a primary and a backup that each have a store, and the session s of the user ann.
+func newDiskRig(t *testing.T) *rig {
+	r := newRig(t, 1, func(c *Config) { c.Limits.AttrsMax = 8 })
+	for _, s := range r.nodes {
+		s.cfg.Store = &Store{SaveEvery: time.Hour}
+	}
+	r.must(create("s", model.AttrPrincipal, "ann"))
+	return r
+}
+
+// sync writes all that a replica has to its store, and delivers the messages that follow.
+func (r *rig) sync(b Boot) {
+	r.step(b, func(s *Slot, fx *Effects) { s.Saved(r.now, s.Save(r.now.Mono), fx) })
+	r.run()
+}
+
+// removeUser is the commit with which a Redis library logs ann out, and keeps her session.
+func removeUser() *Commit {
+	c := set("s", model.AttrLastPrincipal, "ann")
+	c.Changes = append(c.Changes, Change{Name: model.AttrPrincipal, Delete: true})
+	return c
+}
+
+// sendWhole sends a commit so that its entry has the whole session. It first fills the session with deleted names, which one more name makes
+// it forget.
+func (r *rig) sendWhole(c *Commit) Token {
+	r.t.Helper()
+	for i := 0; ; i++ {
+		if _, names := model.CountedAttrs(r.primary().Version(c.Key)); names >= namesPerAttr*r.cfg.Limits.AttrsMax {
+			break
+		}
+		r.must(&Commit{Key: c.Key, Changes: []Change{{Name: fmt.Sprint("old-", i), Delete: true}}})
+	}
+	c.Changes = append(c.Changes, Change{Name: "new", Value: []byte("1")})
+	t := r.send(c)
+	if u := r.inFlight[len(r.inFlight)-1].msg.(*Update); !u.Entry.Parts[0].Base.IsZero() {
+		r.t.Fatal("the entry has only the changes")
+	}
+	return t
+}
+
+func TestRewritingLogoutWaitsForTheDisks(t *testing.T) {
+	for name, send := range map[string]func(*rig, *Commit) Token{"changes": (*rig).send, "whole session": (*rig).sendWhole} {
+		for _, first := range []Boot{1, 2} {
+			t.Run(fmt.Sprintf("%s, disk %d first", name, first), func(t *testing.T) {
+				r := newDiskRig(t)
+				logout := send(r, removeUser())
+				r.run()
+				for b, s := range r.nodes {
+					if s.cfg.Store.Idle() {
+						t.Errorf("replica %d has not begun to save the logout", b)
+					}
+				}
+				r.sync(first)
+				r.pending(logout)
+				r.sync(3 - first)
+				r.wantStatus(logout, StatusOK)
+			})
+		}
+	}
+}
+
+// The session keeps the name of its last user, but later writes neither wait for a disk nor start a save.
+func TestWritesAfterARewritingLogoutDoNotWait(t *testing.T) {
+	r := newDiskRig(t)
+	r.send(removeUser())
+	r.run()
+	r.sync(1)
+	r.sync(2)
+	r.must(set("s", "theme", "dark"))
+	whole := r.sendWhole(set("s", "theme", "light"))
+	r.run()
+	r.wantStatus(whole, StatusOK)
+	r.must(&Commit{Key: key("s"), Changes: []Change{{Name: model.AttrLastPrincipal, Delete: true}}})
+	for b, s := range r.nodes {
+		if !s.cfg.Store.Idle() {
+			t.Errorf("replica %d saves before its time", b)
+		}
+	}
+}
