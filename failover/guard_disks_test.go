@@ -45,6 +45,30 @@ func TestGuardWaitsForTheDiskOfAStoppedReplica(t *testing.T) {
 	}
 }
 
+// The remaining replica learns that the other has stopped, and saves its list of members. It crashes before an election has replaced the
+// stopped one, so its next run must still know of that disk.
+func TestGuardRemembersAStoppedReplicaUntilItIsReplaced(t *testing.T) {
+	testenv.EachSeed(t, 4, func(t *testing.T, seed uint64) {
+		w, ids := guarded(t, worldConfig{seed: seed, nodes: 3, stores: true})
+		id := ids[w.onlyOn("n1", "n2")[0]]
+		w.hooks.drop = func(from, to *simNode, m replica.Message) bool {
+			_, isAnswer := m.(*replica.Answer)
+			return isAnswer && from.name == "n3" && to.name == "n1"
+		}
+		w.leaveAndWait("n2")
+		w.run(200 * time.Millisecond)
+		w.stores["n1"].view = w.nodes["n1"].core.View()
+		w.kill("n1", time.Second)
+		w.hooks.drop = nil
+		w.run(2 * time.Second)
+		w.restart("n1")
+		w.run(10 * time.Second)
+		w.wantAnswer("without n2", w.try(read(id), "n1", "n3"), replica.StatusUnavailable, "out of reach (n2)")
+		w.restart("n2")
+		w.settled(settleIn)
+	})
+}
+
 // Every node names the stopped member while the slots wait, and the wait has an end without that member.
 func TestGuardEndsTheWaitForAStoppedReplica(t *testing.T) {
 	const lostAfter = 30 * time.Second
@@ -69,10 +93,10 @@ func TestGuardEndsTheWaitForAStoppedReplica(t *testing.T) {
 			id := ids[w.onlyOn("n1", "n2")[0]]
 			w.stopAndCrash(ids, 0)
 			w.restart("n1")
-			for _, wait := range []time.Duration{3 * time.Second, 15 * time.Second} {
+			for _, wait := range []time.Duration{2 * time.Second, 15 * time.Second} {
 				w.run(wait)
+				w.wantAnswer("during the wait", w.try(read(id), running...), replica.StatusUnavailable, "out of reach (n2)")
 				for _, name := range running {
-					w.wantAnswer(name, w.try(read(id), name), replica.StatusUnavailable, "out of reach (n2)")
 					if got := stateOf(name); got.WaitingSlots == 0 || !slices.Equal(got.Awaited, []string{"n2"}) {
 						t.Fatalf("on %s, %d slots wait for %v, want some that wait for n2", name, got.WaitingSlots, got.Awaited)
 					}
