@@ -10,13 +10,13 @@ import (
 // election is the promise phase before this node issues claims that depose a replica or open a slot. It asks every live
 // member, in one message for many slots.
 type election struct {
-	id          uint64
-	message     *replica.Ask
-	startedAt   time.Duration
-	resentAt    time.Duration  // resentAt is when the silent members were last asked.
-	unanswered  []replica.Boot // unanswered lists the members that were asked and have not answered.
-	answerCount int
-	perSlot     []*slotElection
+	id         uint64
+	message    *replica.Ask
+	startedAt  time.Duration
+	resentAt   time.Duration  // resentAt is when the silent members were last asked.
+	unanswered []replica.Boot // unanswered lists the members that were asked and have not answered.
+	answered   []replica.Boot
+	perSlot    []*slotElection
 }
 
 // slotElection is the state of one slot in an election.
@@ -80,7 +80,7 @@ func (c *Core) receiveAnswer(now replica.Instant, from replica.Boot, m *replica.
 		return
 	}
 	r.unanswered = slices.DeleteFunc(r.unanswered, func(b replica.Boot) bool { return b == from })
-	r.answerCount++
+	r.answered = append(r.answered, from)
 	c.guard.ballotSeen = max(c.guard.ballotSeen, m.Ballot)
 	bySlot := make(map[uint32]*slotElection, len(r.perSlot))
 	for _, q := range r.perSlot {
@@ -212,13 +212,14 @@ func (c *Core) concludeElection(now replica.Instant, r *election, fx *replica.Ef
 //
 // Opening a slot as empty or from a stale copy needs the answers of all members that gossip lists as alive, however silent.
 // Any of them may be a replica under a claim that the candidate never heard of, and on an overloaded machine silence means
-// little.
+// little. A member that has appeared since the election began was not asked, so the election times out, and the next one asks it.
 func (c *Core) awaitsAnswer(now replica.Instant, r *election, q *slotElection) bool {
 	needsAll := q.purpose == claimNew || q.purpose == revive || q.purpose == claimLost || q.purpose == findCopy
+	hasNotAnswered := func(b replica.Boot) bool { return !slices.Contains(r.answered, b) }
+	if needsAll && slices.ContainsFunc(c.alive, hasNotAnswered) {
+		return true
+	}
 	for _, b := range r.unanswered {
-		if p := c.peers[b]; needsAll && p != nil && p.alive {
-			return true
-		}
 		staysBackup := slices.Contains(q.known.Backups, b) && !slices.Contains(q.excluded, b)
 		replicates := q.purpose == reclaim || staysBackup
 		if c.guardActive() && q.purpose == promote && c.reaches(now, b) {

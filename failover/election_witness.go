@@ -15,7 +15,7 @@ const lateLeases = 4
 // mayBeCutOff reports whether a candidate for promotion has heard from nobody. Say that A and B serve a slot, and backup B is cut off for a
 // second. If B promoted itself, it could not serve without a lease, but on its return its claim would depose A.
 func (c *Core) mayBeCutOff(now replica.Instant, r *election, next replica.Claim) bool {
-	return r.answerCount == 0 && !c.holdsLease(now, next)
+	return len(r.answered) == 0 && !c.holdsLease(now, next)
 }
 
 // lacksWitness reports whether an eviction must wait, because it would leave the only copy on a node that may be ill. Say that primary A

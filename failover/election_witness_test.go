@@ -65,3 +65,36 @@ func TestEvictionNeedsAWitness(t *testing.T) {
 		})
 	}
 }
+
+// A restarted node knows no claims, and only one member, which is silent. It begins to open the slots. Gossip then drops that member and
+// reports the two that serve them, which were not asked.
+func TestMembersThatAppearDuringAnElectionMustAnswer(t *testing.T) {
+	w := formed(t, worldConfig{seed: 1, nodes: 4, slots: 8, backups: 1, expect: 4})
+	w.kill("n1", 100*time.Millisecond)
+	w.run(5 * time.Second)
+	callDead := func(names ...string) {
+		clear(w.net.falselyDead)
+		for _, name := range names {
+			w.net.falselyDead[[2]string{"n1", name}] = w.now + time.Hour
+		}
+	}
+	hasAsked := false
+	w.hooks.drop = func(from, to *simNode, m replica.Message) bool {
+		_, isAsk := m.(*replica.Ask)
+		if isAsk && from.name == "n1" && !hasAsked {
+			hasAsked = true
+			callDead("n2")
+			w.after(0, func() { w.setMembers(from) })
+		}
+		return from.name == "n1" || to.name == "n1"
+	}
+	callDead("n3", "n4")
+	w.restart("n1")
+	w.run(4 * time.Second)
+	if !hasAsked {
+		t.Fatal("n1 has begun no election")
+	}
+	if claims := w.nodes["n1"].core.Claims(); len(claims) > 0 {
+		t.Errorf("n1 has opened slots without an answer from n3 and n4: %v", claims)
+	}
+}
