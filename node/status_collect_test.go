@@ -154,3 +154,13 @@ func TestSplitPolicy(t *testing.T) {
 		}
 	}
 }
+
+func TestEarlierReleaseDoesNotDifferInKeepIllMembers(t *testing.T) {
+	for _, keeps := range []bool{false, true} {
+		own := settings{known: true, illPolicy: illPolicyOf(keeps)}
+		earlier := decodeSettings(settings{}.append(nil)[:atBlames]) // Each zero takes one byte, and v0.7 sends no more than these.
+		if got := append(own.differing(earlier), earlier.differing(own)...); !earlier.known || len(got) > 0 {
+			t.Errorf("with %v, the settings %+v differ in %q", keeps, earlier, got)
+		}
+	}
+}
