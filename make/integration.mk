@@ -100,7 +100,7 @@ archive-test: build archive-packages ## test the archive on a real PostgreSQL, w
 
 alerts-test: ## test the alerts in examples/prometheus against recordings of healthy and failing clusters; needs promtool (apt-get install prometheus)
 	promtool check rules examples/prometheus/alerts.yml
-	promtool test rules tools/alerts/targets.yml tools/alerts/errors.yml tools/alerts/recorded/*.yml
+	promtool test rules tools/alerts/*.yml tools/alerts/recorded/*.yml
 
 dashboard-test: ## run the dashboard's queries and the alerts in a Prometheus that scrapes two clusters, about a minute (apt-get install prometheus)
 	$(GO) test ./tools/alerts -count 1 -prometheus

@@ -82,7 +82,7 @@ func TestAlerts(t *testing.T) {
 	known := exported(t)
 	text := readExample(t, prometheusDir+"alerts.yml")
 	runbooks := readExample(t, "../"+runbooksPage)
-	recorded := recordings(t) + readExample(t, "../tools/alerts/targets.yml") + readExample(t, "../tools/alerts/errors.yml")
+	recorded := alertTests(t, "*.yml") + alertTests(t, "recorded/*.yml")
 	rules := strings.Split(text, "- alert: ")[1:]
 	if len(rules) < 5 {
 		t.Fatalf("%d alerts", len(rules))
@@ -135,10 +135,10 @@ func TestReleasedAlertsReachTheirRunbooks(t *testing.T) {
 	}
 }
 
-// recordings returns the text of the recorded tests of the alerts, which make alerts-test runs.
-func recordings(t *testing.T) string {
+// alertTests returns the text of some files with tests of the alerts, which make alerts-test runs.
+func alertTests(t *testing.T, pattern string) string {
 	t.Helper()
-	files, err := filepath.Glob("../tools/alerts/recorded/*.yml")
+	files, err := filepath.Glob("../tools/alerts/" + pattern)
 	if err != nil {
 		t.Fatal(err)
 	}

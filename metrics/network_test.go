@@ -35,3 +35,26 @@ func TestLinks(t *testing.T) {
 		t.Error("a node without other members has series of links")
 	}
 }
+
+// withAside is a node that sees a member, which may be itself, as set aside.
+type withAside struct{ name string }
+
+func (a withAside) Metrics() node.Metrics {
+	members := []node.MemberStatus{{Name: "self", SetAside: a.name == "self"}, {Name: "peer", SetAside: a.name == "peer"}}
+	return node.Metrics{Status: node.Status{Node: "self", Members: members}}
+}
+
+func TestSetAside(t *testing.T) {
+	for name, want := range map[string][]string{
+		"":     {`sessnode_set_aside 0`, `sessnode_members{state="set_aside"} 0`},
+		"peer": {`sessnode_set_aside 0`, `sessnode_members{state="set_aside"} 1`},
+		"self": {`sessnode_set_aside 1`, `sessnode_members{state="set_aside"} 1`},
+	} {
+		got := scrape(t, withAside{name})
+		for _, line := range want {
+			if !strings.Contains(got, "\n"+line+"\n") {
+				t.Errorf("with %q set aside, there is no %s", name, line)
+			}
+		}
+	}
+}

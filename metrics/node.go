@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -42,6 +43,7 @@ func describe(name, help string, labels ...string) *prometheus.Desc {
 var values = []value{
 	gauge("ready", "1 if the node is ready for requests, else 0.", func(m *node.Metrics) float64 { return one(m.Status.Ready) }),
 	gauge("draining", "1 while the node hands over its slots before it leaves.", func(m *node.Metrics) float64 { return one(m.Status.Draining) }),
+	gauge("set_aside", "1 while this node is set aside, because the other members find it unreliable.", func(m *node.Metrics) float64 { return one(isSetAside(&m.Status)) }),
 	gauge("warnings", "Number of warnings in 'sessnode status'.", func(m *node.Metrics) float64 { return float64(len(m.Status.Warnings)) }),
 	gauge("clock_ahead_seconds", "How far the node's clock is ahead of the majority's; negative: behind.", func(m *node.Metrics) float64 { return float64(m.Status.ClockAheadMS) / 1000 }),
 
@@ -210,13 +212,18 @@ func collectSlots(s *node.Status, to chan<- prometheus.Metric) {
 
 // memberStates counts the members by state. A member can have several states.
 func memberStates(s *node.Status) map[string]int {
-	states := map[string]int{"alive": len(s.Members), "connected": 0, "draining": 0, "clock_off": 0, "missing": len(s.Missing)}
+	states := map[string]int{"alive": len(s.Members), "connected": 0, "draining": 0, "set_aside": 0, "clock_off": 0, "missing": len(s.Missing)}
 	for _, m := range s.Members {
 		states["connected"] += int(one(m.Connected))
 		states["draining"] += int(one(m.Draining))
+		states["set_aside"] += int(one(m.SetAside))
 		states["clock_off"] += int(one(m.ClockOff))
 	}
 	return states
+}
+
+func isSetAside(s *node.Status) bool {
+	return slices.ContainsFunc(s.Members, func(m node.MemberStatus) bool { return m.SetAside && m.Name == s.Node })
 }
 
 func sample(d *prometheus.Desc, count int, label string) prometheus.Metric {

@@ -53,8 +53,9 @@ groups:
       - alert: SessnodeNodeNotReady
         # A target that is down exports nothing, so the four lines in parentheses decide whether it is a node: it was one within a day;
         # this alert has fired for it, which keeps the alert firing beyond that day; its job has the name that the Helm chart gives it;
-        # or all targets of its job that have answered within an hour are nodes.
-        expr: sessnode_ready == 0 and sessnode_draining == 0 or up == 0 and on (cluster, namespace, job, instance) (
+        # or all targets of its job that have answered within an hour are nodes. A node that is set aside has its own alert.
+        expr: sessnode_ready == 0 and sessnode_draining == 0 unless sessnode_set_aside == 1
+          or up == 0 and on (cluster, namespace, job, instance) (
             present_over_time(sessnode_ready[1d])
             or present_over_time(ALERTS{alertname="SessnodeNodeNotReady", alertstate="firing"}[1d])
             or up{job=~"(.+-)?sessnode(-.+)?", job!~".*sessnode.*-prox(y|ies).*"}
@@ -75,6 +76,16 @@ groups:
           summary: "the cluster misses {{ $value }} of its members"
           remedy: sessnode status names them; start them again, or run sessnode forget for one that will never return
           runbook: docs/operations/runbooks.md#a-node-is-not-ready
+      - alert: SessnodeMemberSetAside
+        # The window bridges the seconds in which the member is tried again, or is down. It is shorter than the delay by more than the
+        # minute that a single episode lasts.
+        expr: max by (cluster, namespace, job) (max_over_time(sessnode_members{state="set_aside"}[3m])) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "a member is set aside, because it answers late or comes and goes: the others carry its load"
+          remedy: sessnode status names it; repair its network or its machine, or stop it
+          runbook: docs/operations/runbooks.md#a-member-is-set-aside
       - alert: SessnodeClusterGone
         # Pods that are pending or refused are not targets, and no member is left to report them. The alert ends after an hour, because
         # the cluster may have been removed on purpose.
@@ -215,12 +226,13 @@ groups:
           remedy: find the slow member, check its CPU and network, or drain it
           runbook: docs/operations/runbooks.md#backups-lag
       - alert: SessnodeLeaseTooShort
-        expr: sessnode_network_problems{kind="lease_too_short"} > 0
+        # No request waits for a slow member while it is set aside.
+        expr: sessnode_network_problems{kind="lease_too_short"} > 0 unless on (cluster, namespace, job) sessnode_members{state="set_aside"} > 0
         for: 2m
         labels: {severity: page}
         annotations:
           summary: "{{ $value }} members are too far from {{ $labels.instance }} for the lease: requests wait or fail"
-          remedy: sessnode status names the round trip and a lease that works
+          remedy: sessnode status names them; stop one slow member, or one end of a slow link; raise the lease only if all are meant to be this far apart
           runbook: docs/operations/runbooks.md#the-lease-is-too-short
       - alert: SessnodeUnreachable
         # Excludes the kind "silent", which a machine that is down also causes.
