@@ -44,8 +44,8 @@ Use -wait-safe for rolling restarts and upgrades. It exits with 0 as soon as any
 sessions or leaving a slot without a copy: all members answer and see the same members, all slots have their backups,
 no member is draining, and nothing is left to copy or merge. It waits 10 s for missing members to return, for example
 after a network partition, and then names them in the result; 'sessnode forget' avoids that wait. It does not wait for a
-node that has left gracefully. It prints what it is waiting for, and exits with 4 after -deadline. The result is valid
-for one node, so run the command again before you stop the next.
+node that has left gracefully, or for a member that is set aside and holds nothing. It prints what it is waiting for, and
+exits with 4 after -deadline. The result is valid for one node, so run the command again before you stop the next.
 
 EXAMPLE
   sessnode status -node 10.0.0.1:7946 -key-file cluster.key

@@ -37,6 +37,8 @@ type safety struct {
 	Members []string `json:"members"`           // that answered
 	Missing []string `json:"missing,omitempty"` // reported by the others
 	Seconds float64  `json:"seconds"`           // duration of the wait
+
+	SetAside string `json:"set_aside,omitempty"` // the member that is set aside and has no slots; it is in Members only if it answered
 }
 
 // Wait waits until any one node may be stopped without losing sessions or leaving a slot without a copy. conn.timeout
@@ -133,16 +135,22 @@ func (k *checker) check(ctx context.Context) (safety, error) {
 	if len(statuses) > 0 && statuses[0].Backups == 0 {
 		return safety{}, fmt.Errorf("%w: the cluster keeps no backups: start its nodes with -backups 1", errNeverSafe)
 	}
-	result := safety{Members: []string{}, Waiting: whyUnsafe(statuses, remote.Silent(asked))}
+	return k.judge(time.Now(), statuses, remote.Silent(asked)), nil
+}
+
+// judge evaluates one round of answers. silent has the members that did not answer.
+func (k *checker) judge(now time.Time, statuses []node.Status, silent []string) safety {
+	result := safety{Members: []string{}, SetAside: asideWithoutSlots(statuses)}
 	for _, s := range statuses {
 		result.Members = append(result.Members, s.Node)
 	}
-	for _, m := range remote.Missing(statuses) {
+	others, silentOthers := without(result.SetAside, statuses, silent)
+	for _, m := range remote.Missing(others) {
 		result.Missing = append(result.Missing, m.Name)
 	}
-	result.Waiting = cmp.Or(result.Waiting, k.whyMissing(time.Now(), result.Missing))
+	result.Waiting = cmp.Or(whyUnsafe(others, silentOthers), whyAsideUnsafe(result.SetAside, statuses), k.whyMissing(now, result.Missing))
 	result.Safe = result.Waiting == ""
-	return result, nil
+	return result
 }
 
 // whyMissing names the missing members until exactly these have been missing for missingGrace.
@@ -208,7 +216,7 @@ func whyMajorityAtRisk(s node.Status) string {
 		return slices.ContainsFunc(s.Members, func(m node.MemberStatus) bool { return m.Name == voter })
 	})
 	if all := len(s.Guard.Voters); len(absent) > 0 && 2*(all-len(absent)-1) <= all {
-		return fmt.Sprintf("would have no majority of %d voters after a stop, while these are missing: %s", all, strings.Join(absent, ", "))
+		return fmt.Sprintf("would have no majority of %d voters after a stop, while these are missing or set aside: %s", all, strings.Join(absent, ", "))
 	}
 	return ""
 }
@@ -218,6 +226,10 @@ func whyNodeUnsafe(s node.Status) string {
 	// The counts below include the copies on a draining node, which may leave at its deadline before they have been replaced.
 	if s.Draining {
 		return "is still draining"
+	}
+	// They also include the copies on a member that is set aside, which are about to be dropped.
+	if name := asideIn(s); name != "" {
+		return "waits until all members have taken the slots from " + name + ", which is set aside"
 	}
 	for _, r := range []struct {
 		count      int
@@ -238,17 +250,25 @@ func whyNodeUnsafe(s node.Status) string {
 	if !s.Ready {
 		return "is not ready: " + s.Reason
 	}
-	if s.Store != nil && s.Store.Unread > 0 { // The disk may have logouts that no other member has.
+	return whyDiskUnsafe(s)
+}
+
+// whyDiskUnsafe returns "" unless the node's disk may have logouts that no other member has.
+func whyDiskUnsafe(s node.Status) string {
+	if s.Store != nil && s.Store.Unread > 0 {
 		return fmt.Sprintf("has yet to read %s from its disk", display.Count(s.Store.Unread, "slot"))
 	}
 	return ""
 }
 
 func printSafety(w io.Writer, s safety) error {
-	missing := ""
+	notes := ""
 	if len(s.Missing) > 0 {
-		missing = "; missing: " + strings.Join(s.Missing, ", ")
+		notes += "; missing: " + strings.Join(s.Missing, ", ")
 	}
-	_, err := fmt.Fprintf(w, "safe: any one of %s may be stopped%s\n", strings.Join(s.Members, ", "), missing)
+	if s.SetAside != "" {
+		notes += "; set aside: " + s.SetAside
+	}
+	_, err := fmt.Fprintf(w, "safe: any one of %s may be stopped%s\n", strings.Join(s.Members, ", "), notes)
 	return err
 }

@@ -39,7 +39,7 @@ func TestWhyUnsafe(t *testing.T) {
 		{"being filled", func(s *node.Status) { s.Progress.Restoring = 6 }, "n2 is restoring 6 missing copies"},
 		{"all voters", func(s *node.Status) { s.Guard = &node.GuardStatus{Voters: []string{"n1", "n2"}} }, ""},
 		{"a bare majority", func(s *node.Status) { s.Guard = &node.GuardStatus{Voters: []string{"n1", "n2", "n3"}} },
-			"n2 would have no majority of 3 voters after a stop, while these are missing: n3"},
+			"n2 would have no majority of 3 voters after a stop, while these are missing or set aside: n3"},
 		{"sees another", func(s *node.Status) {
 			s.Members = append(s.Members, node.MemberStatus{Name: "n3", Boot: "n3"})
 		}, "n2 sees n3, which has not been asked"},
