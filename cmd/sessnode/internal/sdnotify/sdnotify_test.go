@@ -142,6 +142,19 @@ func TestNoWatchdogMessageFromHungNode(t *testing.T) {
 }
 
 // A message that was not sent is repeated. Only the first failure is logged.
+// A node can be set aside for any time, from its start or later. The service manager must neither kill it nor lack the reason.
+func TestNodeThatIsNotReadyIsKeptAlive(t *testing.T) {
+	for wasReady, want := range map[bool]string{
+		false: "STATUS=not ready: is set aside\nEXTEND_TIMEOUT_USEC=30000000\nWATCHDOG=1",
+		true:  "STATUS=not ready: is set aside\nWATCHDOG=1",
+	} {
+		m := serviceManager{watchdog: 30 * time.Second, ready: wasReady}
+		if got := m.message(false, false, "is set aside"); got != want {
+			t.Errorf("was ready %v: got %q, want %q", wasReady, got, want)
+		}
+	}
+}
+
 func TestNotifyRetriesAfterFailure(t *testing.T) {
 	var log bytes.Buffer
 	lost := errors.New("queue is full")
