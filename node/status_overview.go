@@ -60,10 +60,12 @@ type appOverview struct {
 	QuotaUsed *float64 `json:"quota_used,omitempty"` // QuotaUsed is taken from the member whose share is fullest.
 }
 
-// memberOverview has only a name and a state unless the member has answered.
+// memberOverview has only its first three fields unless the member has answered.
 type memberOverview struct {
 	Name  string      `json:"name"`
 	State memberState `json:"state"`
+	// SetAside is this node's view, because such a member may not answer.
+	SetAside bool `json:"set_aside,omitempty"`
 	// Older means that its release reports neither applications, Redis clients nor links.
 	Older   bool           `json:"older,omitempty"`
 	Version string         `json:"version,omitempty"`
@@ -85,7 +87,8 @@ type linksOverview struct {
 
 // overviewOf summarizes the reports of all members. The first is this node's.
 func overviewOf(reports []memberReport) overview {
-	o := overview{Slots: reports[0].status.Slots.Total, Problems: []problem{}, Groups: []GroupStatus{}}
+	own := reports[0].status
+	o := overview{Slots: own.Slots.Total, Problems: []problem{}, Groups: []GroupStatus{}}
 	slices.SortStableFunc(reports, func(a, b memberReport) int { return strings.Compare(a.name, b.name) })
 	var counts []*ApplicationsStatus
 	for _, r := range reports {
@@ -95,6 +98,7 @@ func overviewOf(reports []memberReport) overview {
 	}
 	for _, r := range reports {
 		m := memberOverview{Name: r.name, State: r.state}
+		m.SetAside = slices.ContainsFunc(own.Members, func(seen MemberStatus) bool { return seen.SetAside && seen.Name == r.name })
 		if s := r.status; s != nil {
 			m.Older, m.Version, m.Ready = s.Applications.Sessions == nil, s.Version, s.Ready
 			m.Memory, m.Store, m.Redis = &s.Memory, s.Store, s.Redis

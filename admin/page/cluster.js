@@ -159,6 +159,7 @@ const tiles = {
 function health(c, m) {
   const problems = c.problems.filter((p) => p.members.includes(m.name)).length;
   if (m.state === "missing") return mark("bad", "missing");
+  if (m.set_aside) return mark("bad", m.state === "silent" ? "set aside, no answer" : "set aside");
   if (m.state === "silent") return mark("bad", "no answer");
   if (m.state === "awaited") return mark("", "asking");
   if (!m.ready) return mark("bad", "not ready");

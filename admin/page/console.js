@@ -70,6 +70,7 @@ function showLinks(s) {
 }
 
 function health(m) {
+  if (m.set_aside) return mark("bad", "set aside");
   if (m.clock_off) return mark("bad", "clock off");
   if (!m.connected) return mark("bad", "not connected");
   if (m.draining) return mark("warn", "draining");

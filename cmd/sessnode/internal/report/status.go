@@ -147,7 +147,7 @@ func printEvents(w io.Writer, events map[string]uint64) error {
 	return t.Flush()
 }
 
-// stateOf describes a member: whether the node is connected to it, whether it is draining, and whether its clock is off.
+// stateOf describes a member: whether the node is connected to it, whether it is draining or set aside, and whether its clock is off.
 func stateOf(m node.MemberStatus) string {
 	state := "no"
 	if m.Connected {
@@ -155,6 +155,9 @@ func stateOf(m node.MemberStatus) string {
 	}
 	if m.Draining {
 		state += ", draining"
+	}
+	if m.SetAside {
+		state += ", set aside"
 	}
 	if m.ClockOff {
 		state += ", clock off"

@@ -1,0 +1,68 @@
+package node_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/admin"
+	"github.com/sessnode/sessnode/chaos/simnet"
+	"github.com/sessnode/sessnode/node"
+)
+
+// A member that is set aside is alive but not ready, and forwards the requests of its application.
+func TestSlowMemberAsSeenFromOutside(t *testing.T) {
+	runCluster(t, 3, nil, func(c *cluster) {
+		c.wait(20 * time.Second)
+		slow := c.nodes[2].node
+		ids := write(t, slow, 10)
+		c.net.SetLatency(host(3), simnet.Any, 150*time.Millisecond, 0)
+		c.net.SetLatency(simnet.Any, host(3), 150*time.Millisecond, 0)
+		time.Sleep(40 * time.Second)
+
+		for _, m := range c.nodes {
+			s := m.node.Status()
+			if !slices.Equal(s.WarningIDs, []string{"member-aside"}) || !strings.HasPrefix(s.Warnings[0], "n3 is set aside") {
+				t.Errorf("%s warns %q, want only that n3 is set aside", s.Node, s.Warnings)
+			}
+			isIdle := func(m node.MemberStatus) bool {
+				return m.Name == "n3" && m.SetAside && !m.Draining && m.Primary+m.Backup == 0
+			}
+			if !slices.ContainsFunc(s.Members, isIdle) {
+				t.Errorf("%s sees %+v, want n3 set aside and without slots", s.Node, s.Members)
+			}
+		}
+		if held := slow.Status().Held; held.Primary+held.Backup+held.Holder > 0 {
+			t.Errorf("n3 holds %+v, for which -wait-safe would wait", held)
+		}
+		wantPage(t, slow, "/livez", http.StatusOK, "alive")
+		wantPage(t, slow, "/readyz", http.StatusServiceUnavailable, "is set aside")
+		wantPage(t, c.nodes[0].node, "/status.json", http.StatusOK, `"name":"n3","state":"\w+","set_aside":true`)
+		if err := slow.Serves(); err != nil {
+			t.Errorf("n3 would answer PING with %v", err)
+		}
+		verify(t, slow, ids)
+		verify(t, slow, write(t, slow, 10))
+	})
+}
+
+func wantPage(t *testing.T, n *node.Node, path string, code int, pattern string) {
+	t.Helper()
+	w := httptest.NewRecorder()
+	admin.Handler(n, admin.Config{}).ServeHTTP(w, httptest.NewRequest("GET", "http://localhost"+path, nil))
+	if w.Code != code || !regexp.MustCompile(pattern).Match(w.Body.Bytes()) {
+		t.Errorf("%s: got %d %q, want %d with %q", path, w.Code, w.Body, code, pattern)
+	}
+}
+
+func TestMemberThatKeepsIllMembersAloneIsReported(t *testing.T) {
+	runCluster(t, 2, func(cfg *node.Config) { cfg.KeepIllMembers = cfg.Name == "n2" }, func(c *cluster) {
+		c.wait(20 * time.Second)
+		c.wantWarning(0, "n2 and this node differ in -keep-ill-members")
+		c.wantWarning(1, "n1 and this node differ in -keep-ill-members")
+	})
+}
