@@ -100,6 +100,8 @@ function archiveProblem(archive) {
 const hasUnknownLag = (m) => !m.ready && !m.store.archive.lag_seconds;
 const archiveLag = (archive) => (archive.lag_seconds >= 1 ? `${duration(archive.lag_seconds)} behind` : "up to date");
 const linkFigures = (roundTripMS, loss) => `${rounded(roundTripMS)}\u00a0ms, ${rounded(100 * loss)}\u00a0%\u00a0loss`;
+// The faulty links of a member that is set aside are its own fault.
+const blamedBy = (m) => (m.set_aside ? [m.name] : m.links.faulty);
 
 // tiles has a function for each tile, which returns its value and its notes.
 const tiles = {
@@ -146,7 +148,7 @@ const tiles = {
   },
   Links(c) {
     const all = answered(c).filter((m) => m.links), faulty = all.filter((m) => m.links.faulty.length), gap = without(unansweredOrOlder(c));
-    const peers = new Set([...down(c).map((m) => m.name), ...faulty.flatMap((m) => m.links.faulty)]);
+    const peers = new Set([...down(c).map((m) => m.name), ...faulty.flatMap(blamedBy)]);
     if (faulty.length > 0) return [mark("bad", "faulty"), `to ${listOf([...peers])}`];
     if (down(c).length > 0) return [mark("bad", "down"), `to ${namesOf(down(c))}`];
     if (gap) return [quiet("unknown"), gap];
