@@ -296,6 +296,9 @@ func (c *Client) learn(from *peer, claim replica.Claim) {
 	}
 }
 
+// reviewLayout notifies the requests for slots that have moved because a node has stopped responding.
+func (c *Client) reviewLayout() { c.calls.moved(c.layout.review()...) }
+
 // changed notifies requests, peers and Dial that a connection was made or refused, or that lost, if not nil, has ended.
 func (c *Client) changed(lost *wire.Conn) {
 	c.calls.changed(lost)

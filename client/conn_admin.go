@@ -78,7 +78,7 @@ func (c *Client) askAdmin(ctx context.Context, call *call, addr string) (*peer, 
 	for {
 		p := c.peers.get(addr)
 		if addr == "" {
-			p, _ = c.peers.another(call.asked)
+			p, _ = c.peers.another(func(_ *peer, conn *wire.Conn) bool { return call.asked(conn) })
 		}
 		if p != nil {
 			if conn := p.conn.Load(); conn != nil {

@@ -53,12 +53,12 @@ func (r *request) routeSearch(now time.Time) (*peer, *wire.Conn, error) {
 	if s.until.Before(r.next) {
 		r.next = s.until
 	}
-	skip := func(conn *wire.Conn) bool {
+	skip := func(_ *peer, conn *wire.Conn) bool {
 		return r.call.asked(conn) || slices.ContainsFunc(s.refusedBy, func(p *peer) bool { return p.conn.Load() == conn })
 	}
 	isDialing := slices.ContainsFunc(r.client.peers.all(), (*peer).isDialing) // first, so that no new connection is missed
 	if primary != nil {
-		if conn := primary.usable(); conn != nil && !skip(conn) {
+		if conn := primary.usable(); conn != nil && !skip(primary, conn) {
 			return primary, conn, nil
 		}
 	}

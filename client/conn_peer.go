@@ -177,6 +177,7 @@ func (p *peer) refuse(conn *wire.Conn, err error) {
 func (p *peer) Closed(conn *wire.Conn, _ error) {
 	p.conn.CompareAndSwap(conn, nil)
 	p.client.layout.forget(p.client.now(), p)
+	p.client.reviewLayout()
 	p.client.changed(conn)
 }
 
@@ -191,8 +192,17 @@ func (p *peer) usable() *wire.Conn {
 	return p.conn.Load()
 }
 
-// markSuspect makes requests avoid the node for a while.
-func (p *peer) markSuspect() { p.suspectUntil.Store(int64(p.client.now() + suspectDuration)) }
+// responds reports whether the node is usable and acknowledges packets.
+func (p *peer) responds() bool {
+	conn := p.usable()
+	return conn != nil && conn.Responds()
+}
+
+// markSuspect makes requests avoid the node for a while. It is no witness meanwhile.
+func (p *peer) markSuspect() {
+	p.suspectUntil.Store(int64(p.client.now() + suspectDuration))
+	p.client.reviewLayout()
+}
 
 // silentSince reports whether no message has arrived since then. A node that sends other replies may just be waiting for a failed backup.
 func (p *peer) silentSince(then time.Duration) bool { return time.Duration(p.heard.Load()) < then }

@@ -79,15 +79,15 @@ func (ps *peers) whyUnconnected() string {
 }
 
 // another returns a connected peer that skip does not reject. Suspect ones come last.
-func (ps *peers) another(skip func(*wire.Conn) bool) (*peer, *wire.Conn) {
+func (ps *peers) another(skip func(*peer, *wire.Conn) bool) (*peer, *wire.Conn) {
 	all := ps.all()
 	for _, p := range all {
-		if conn := p.usable(); conn != nil && !skip(conn) {
+		if conn := p.usable(); conn != nil && !skip(p, conn) {
 			return p, conn
 		}
 	}
 	for _, p := range all { // Only suspect nodes are left.
-		if conn := p.conn.Load(); conn != nil && !skip(conn) {
+		if conn := p.conn.Load(); conn != nil && !skip(p, conn) {
 			return p, conn
 		}
 	}

@@ -266,7 +266,7 @@ func (r *request) pick(now time.Time) (*peer, *wire.Conn, error) {
 }
 
 // route picks a connection without an outstanding attempt: the primary's if it is known, connected and not asked yet,
-// else any member's, because nodes forward requests. Only askAgain puts a second attempt on a connection.
+// else that of any member that does not stray, because nodes forward requests. Only askAgain puts a second attempt on a connection.
 func (r *request) route() (*peer, *wire.Conn) {
 	primary := r.client.peers.get(r.client.layout.primary(r.call.slot))
 	if primary != nil && r.askAgain {
@@ -282,7 +282,10 @@ func (r *request) route() (*peer, *wire.Conn) {
 	r.avoidPrimary = false
 	isPrimary := func(conn *wire.Conn) bool { return primary != nil && primary.conn.Load() == conn }
 	for _, skip := range []func(*wire.Conn) bool{r.call.tried, r.call.asked} { // nodes that refused come last
-		if p, conn := r.client.peers.another(func(conn *wire.Conn) bool { return skip(conn) || isPrimary(conn) }); conn != nil {
+		p, conn := r.client.peers.another(func(p *peer, conn *wire.Conn) bool {
+			return skip(conn) || isPrimary(conn) || r.client.layout.strays(p, r.call.slot)
+		})
+		if conn != nil {
 			return p, conn
 		}
 	}
@@ -315,6 +318,9 @@ func (r *request) processEvents() (a peerReply, final bool) {
 	h := r.call.takeEvents()
 	r.closed = r.closed || h.closed
 	for _, a := range h.replies {
+		if r.doubts(&a) {
+			a.reply.Result = replica.Result{Status: replica.StatusUnavailable, Detail: "the node may lack sessions that the slot's primary has"}
+		}
 		switch status := a.reply.Result.Status; {
 		case a.json == nil && status.Retryable():
 			r.retryable(a)
@@ -349,6 +355,14 @@ func (r *request) processEvents() (a peerReply, final bool) {
 		}
 	}
 	return peerReply{}, false
+}
+
+// doubts reports whether a reply would be final, but must not be believed. A commit that any node has applied counts, because the merge
+// keeps it.
+func (r *request) doubts(a *peerReply) bool {
+	res := &a.reply.Result
+	settlesCommit := r.call.request.Commit != nil && res.SpeaksForAll()
+	return !settlesCommit && !res.Status.Retryable() && r.client.layout.doubts(a.from, r.call.slot, res)
 }
 
 // mayHaveLostReply reports whether the request is an overdue commit. A backup may have told the primary that it has answered, and have

@@ -64,3 +64,42 @@ func TestSilentMachine(t *testing.T) {
 		}
 	})
 }
+
+// A node that is alone for two seconds restarts the slots of the others as empty. The proxy must not read from those when the node returns.
+func TestNoKeyIsMissingWhenANodeReturns(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		for i := 1; i <= 3; i++ {
+			w.start(i, node.Config{})
+		}
+		w.wantReady(true, 10*time.Second)
+		time.Sleep(5 * time.Second)
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		listener := testcluster.NewPipes()
+		w.runs.Go(func() { _ = redis.New(redis.Config{Store: w, Ready: w.Ready, Log: discard}).Serve(ctx, listener) })
+		conn := listener.Dial()
+		defer conn.Close()
+		replies := bufio.NewReader(conn)
+		expect := func(command, want string) {
+			fmt.Fprintf(conn, "%s\r\n", command)
+			if got, err := replies.ReadString('\n'); strings.TrimSpace(got) != want {
+				t.Fatalf("%s: got %q, %v, want %s", command, got, err, want)
+			}
+		}
+
+		exists := "EXISTS"
+		for i := range 16 {
+			expect(fmt.Sprintf("SET k%d 1", i), "+OK")
+			exists += fmt.Sprint(" k", i)
+		}
+		for round, outage := range []time.Duration{3000, 4000, 2500, 2000, 3500, 4000} {
+			w.network.Isolate(host(round/4 + 1))
+			time.Sleep(outage * time.Millisecond)
+			w.network.Heal()
+			for until := time.Now().Add(2 * time.Second); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
+				expect(exists, ":16")
+			}
+			time.Sleep(4 * time.Second)
+		}
+	})
+}
