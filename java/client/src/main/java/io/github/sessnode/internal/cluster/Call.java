@@ -17,6 +17,7 @@ import io.github.sessnode.internal.transport.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
 
 /**
  * One request in flight: it decides when and where to send it, until a reply is final or the deadline has passed. Several nodes may have
@@ -155,6 +156,15 @@ final class Call {
 
     void replied(Connection from, Reply reply, long now) {
         int status = reply.status();
+        if (isDoubted(from, reply, now)) {
+            asked.remove(from);
+            unsure--;
+            if (refusal == null && !isPrimaryAsked()) {
+                pause(now);
+            }
+            advance(now);
+            return;
+        }
         if (status == Status.OK) { // perhaps from a backup that was not asked
             cluster.finish(this, reply, null);
             return;
@@ -191,6 +201,13 @@ final class Call {
 
     String what() {
         return request == null ? "connect" : request.toString();
+    }
+
+    /** Reports whether a reply would be final, but must not be believed. A commit that any node has applied counts. */
+    private boolean isDoubted(Connection from, Reply reply, long now) {
+        boolean settlesCommit = isCommit() && (reply.status() == Status.OK || holdsEverywhere(reply));
+        return !settlesCommit && asked.contains(from) && !Status.isRetryable(reply.status())
+                && cluster.knownLayout().doubts(from, cluster.peers().primary(slot), slot, reply, now);
     }
 
     private boolean isCommit() {
@@ -269,17 +286,21 @@ final class Call {
         return request instanceof LoadRequest ? primary.isBusy(now) : primary.holds(frame);
     }
 
-    /** Picks a connection that has no open attempt: the primary's, or else any, because nodes forward requests. Silent ones come last. */
+    /**
+     * Picks a connection that has no open attempt: the primary's, or else any that does not stray, because nodes forward requests. Silent
+     * ones come last.
+     */
     private Connection route() {
         Connection primary = cluster.peers().primary(slot);
         if (primary != null && primary != avoided && primary.isResponsive() && !asked.contains(primary)) {
             return primary;
         }
-        Connection other = cluster.peers().any(to -> to != avoided && to.isResponsive() && !asked.contains(to));
+        Predicate<Connection> mayBeAsked = to -> !asked.contains(to) && !cluster.knownLayout().strays(to, primary, slot);
+        Connection other = cluster.peers().any(to -> to != avoided && to.isResponsive() && mayBeAsked.test(to));
         if (other == null) {
-            other = cluster.peers().any(to -> to.isResponsive() && !asked.contains(to));
+            other = cluster.peers().any(to -> to.isResponsive() && mayBeAsked.test(to));
         }
-        return other != null ? other : cluster.peers().any(to -> !asked.contains(to));
+        return other != null ? other : cluster.peers().any(mayBeAsked);
     }
 
     private void book(Connection target, long now) {

@@ -6,30 +6,47 @@ import io.github.sessnode.internal.codec.Claim;
 import io.github.sessnode.internal.codec.CommitRequest;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.codec.LayoutMessage;
+import io.github.sessnode.internal.codec.Reply;
+import io.github.sessnode.internal.codec.Status;
 import io.github.sessnode.internal.transport.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
-/** The cluster's slots and their primaries, merged from what all connected nodes report. Any thread may use the public methods. */
+/**
+ * The cluster's slots and their primaries, merged from what all connected nodes report. Any thread may use the public methods.
+ *
+ * <p>Node A is cut off for three seconds, and restarts the slots of B and C as empty. When it returns, it serves them until it has heard
+ * from B and C. A client that believed A meanwhile would report live sessions as missing.
+ *
+ * <p>So the client keeps to a primary that has a witness: a node that responds, and whose layout names that primary for the slot and
+ * lists it as a member. As long as there is one, a claim that restarts the slot as empty is deferred, and a node whose layout names a
+ * primary outside the slot's replicas is neither asked nor believed. A reply can overtake its node's layout, so "not found" counts only
+ * from the primary while that responds. Without a witness the highest claim holds, and every reply counts.
+ */
 public final class Layout {
     /**
      * How long the known cluster must have been gone before a node of another is accepted. One node that restarted alone is not enough:
      * the client finds the others, which have the sessions, sooner.
      */
     private static final long ADOPT_AFTER = MILLISECONDS.toNanos(3000);
+    /** How long a new client waits for a second node before it believes a reply from a slot that was restarted as empty. */
+    private static final long WITNESS_WAIT = MILLISECONDS.toNanos(300);
 
-    /** The highest claim of each slot; empty until the first layout. */
+    /** The claim that the client follows for each slot; empty until the first layout. */
     private volatile AtomicReferenceArray<Claim> claims = new AtomicReferenceArray<>(0);
     private volatile Duration lifetimeMax = CommitRequest.LIFETIME_DEFAULT;
 
     private long cluster;
-    /** The members that each connection has reported. */
-    private final Map<Connection, Map<Long, String>> sources = new HashMap<>();
+    private final Map<Connection, Source> sources = new HashMap<>();
+    /** By slot, the highest claim that waits for the slot to lose its witnesses. */
+    private final Map<Integer, Claim> deferred = new HashMap<>();
     private Map<Long, String> members = Map.of();
+    private long firstAt;
     private long lostAt;
 
     Layout() {
@@ -56,7 +73,7 @@ public final class Layout {
         return lifetimeMax;
     }
 
-    /** Returns a slot's highest claim, or null. It is the same object until a higher one is known. Any thread may call this. */
+    /** Returns the claim that the client follows, or null. It is the same object until the slot moves. Any thread may call this. */
     Claim claim(int slot) {
         AtomicReferenceArray<Claim> all = claims;
         return slot >= 0 && slot < all.length() ? all.get(slot) : null;
@@ -80,23 +97,65 @@ public final class Layout {
         // Nodes that all restarted keep their cluster's id, but claim slots from the first epoch again.
         boolean isRestarted = !isFirst && sources.isEmpty() && Collections.disjoint(members.keySet(), message.members().keySet());
         AtomicReferenceArray<Claim> all = isFirst || isOther || isRestarted ? new AtomicReferenceArray<>(message.slots()) : claims;
-        message.claims().forEach(claim -> raise(all, claim));
+        if (all != claims) {
+            deferred.clear();
+        }
+        if (isFirst) {
+            firstAt = now;
+        }
+        sources.computeIfAbsent(source, key -> new Source(message.slots())).update(message);
+        message.claims().forEach(claim -> consider(all, claim));
         if (message.lifetimeNanos() > 0) {
             lifetimeMax = Duration.ofNanos(message.lifetimeNanos());
         }
         cluster = message.cluster();
         claims = all;
-        sources.put(source, message.members());
         mergeMembers();
+        review();
         return isOther || isRestarted;
     }
 
-    /** Applies a claim from a reply, and reports whether it is higher than the known one. */
+    /** Applies a claim from a reply, and reports whether the slot has moved. */
     boolean learn(Claim claim) {
-        return raise(claims, claim);
+        return consider(claims, claim);
     }
 
-    /** Drops the members that a connection has reported. */
+    /** Follows the deferred claims whose slots have lost their last witness. */
+    void review() {
+        for (Claim claim : List.copyOf(deferred.values())) {
+            if (claim.outranks(claim(claim.slot()))) {
+                consider(claims, claim);
+            }
+        }
+        deferred.values().removeIf(claim -> !claim.outranks(claim(claim.slot())));
+    }
+
+    /**
+     * Reports whether a node must not be asked for a slot, because it follows another primary than the one that has a witness. The replicas
+     * of the slot may name each other, as they do during a hand-off. {@code primary} is the connection to the slot's primary, or null.
+     */
+    boolean strays(Connection node, Connection primary, int slot) {
+        Claim claim = claim(slot);
+        if (node == primary || claim == null) {
+            return false;
+        }
+        long named = namedBy(node, slot);
+        return named != 0 && !claim.holds(named) && hasWitness(claim);
+    }
+
+    /** Reports whether a final reply may come from a node that serves the slot without its sessions. */
+    boolean doubts(Connection from, Connection primary, int slot, Reply reply, long now) {
+        if (reply.isSlotEmptied() && sources.size() < 2 && now - firstAt < WITNESS_WAIT) {
+            return true;
+        }
+        if (from == primary || claim(slot) == null) {
+            return false;
+        }
+        boolean primaryCanTell = primary != null && primary.isResponsive() && namedBy(primary, slot) == primary(slot);
+        return reply.status() == Status.NOT_FOUND && primaryCanTell || strays(from, primary, slot);
+    }
+
+    /** Drops what a connection has reported. */
     void forget(Connection source, long now) {
         if (sources.remove(source) != null) {
             lostAt = now;
@@ -110,21 +169,65 @@ public final class Layout {
      */
     private boolean isOutnumbered(Connection source, Map<Long, String> side) {
         return sources.entrySet().stream().anyMatch(other -> other.getKey() != source && other.getKey().isResponsive()
-                && other.getValue().size() > side.size() && Collections.disjoint(other.getValue().keySet(), side.keySet()));
+                && other.getValue().members.size() > side.size() && Collections.disjoint(other.getValue().members.keySet(), side.keySet()));
     }
 
-    private static boolean raise(AtomicReferenceArray<Claim> all, Claim claim) {
-        boolean isHigher = claim.slot() < all.length() && claim.outranks(all.get(claim.slot()));
-        if (isHigher) {
-            all.set(claim.slot(), claim);
+    /** Follows a reported claim, defers it or ignores it, and reports whether the slot has moved. */
+    private boolean consider(AtomicReferenceArray<Claim> all, Claim claim) {
+        if (claim.slot() >= all.length()) {
+            return false;
         }
-        return isHigher;
+        Claim known = all.get(claim.slot());
+        boolean isHigher = claim.outranks(known);
+        Claim higher = isHigher ? claim : known;
+        Claim lower = isHigher ? known : claim;
+        boolean mustWait = higher.restartsEmpty(lower) && hasWitness(lower);
+        if (!mustWait) {
+            all.set(claim.slot(), higher);
+            return isHigher;
+        }
+        if (higher.outranks(deferred.get(claim.slot()))) {
+            deferred.put(claim.slot(), higher);
+        }
+        all.set(claim.slot(), lower); // The client goes back to it if it has heard the returning node first.
+        return !isHigher;
+    }
+
+    private boolean hasWitness(Claim claim) {
+        return sources.entrySet().stream().anyMatch(node -> node.getKey().isResponsive()
+                && node.getValue().primaries[claim.slot()] == claim.primary() && node.getValue().members.containsKey(claim.primary()));
+    }
+
+    /** Returns the primary that a node's layout names for a slot, or 0. */
+    private long namedBy(Connection node, int slot) {
+        Source source = sources.get(node);
+        return source == null ? 0 : source.primaries[slot];
     }
 
     private void mergeMembers() {
         if (!sources.isEmpty()) {
             members = new HashMap<>();
-            sources.values().forEach(members::putAll);
+            sources.values().forEach(source -> members.putAll(source.members));
+        }
+    }
+
+    /** What a connected node has reported in its layouts. */
+    private static final class Source {
+        /** The boot of each slot's primary; 0 until the node has named one. */
+        private final long[] primaries;
+        private Map<Long, String> members = Map.of();
+
+        Source(int slots) {
+            primaries = new long[slots];
+        }
+
+        void update(LayoutMessage message) {
+            members = message.members();
+            for (Claim claim : message.claims()) {
+                if (claim.slot() < primaries.length) {
+                    primaries[claim.slot()] = claim.primary();
+                }
+            }
         }
     }
 }

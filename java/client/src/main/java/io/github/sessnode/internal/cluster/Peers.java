@@ -144,6 +144,7 @@ final class Peers {
             }
         }
         peers.values().forEach(peer -> peer.tick(polledAt, now));
+        layout.review();
         if (clock.elapsed() - timeAskedAt >= TIME_ASK_EVERY_MILLIS || clock.isInDoubt()) {
             askTime();
         }

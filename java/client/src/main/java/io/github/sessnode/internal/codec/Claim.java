@@ -9,15 +9,20 @@ public final class Claim {
 
     private final int slot;
     private final long primary;
+    private final long[] backups;
     /** The epochs at which the slot was emptied, then the claim's own. */
     private final long[] rank;
     private final long seen;
+    /** The claim was issued under the policy guard. */
+    private final boolean isGuarded;
 
-    private Claim(int slot, long primary, long[] rank, long seen) {
+    private Claim(int slot, long primary, long[] backups, long[] rank, long seen, boolean isGuarded) {
         this.slot = slot;
         this.primary = primary;
+        this.backups = backups;
         this.rank = rank;
         this.seen = seen;
+        this.isGuarded = isGuarded;
     }
 
     public int slot() {
@@ -38,6 +43,19 @@ public final class Claim {
         return order != 0 ? order > 0 : seen != other.seen ? seen > other.seen : Long.compareUnsigned(primary, other.primary) > 0;
     }
 
+    /** Reports whether a boot is the primary or a backup. */
+    public boolean holds(long boot) {
+        return boot == primary || Arrays.stream(backups).anyMatch(backup -> backup == boot);
+    }
+
+    /**
+     * Reports whether this claim has given up the sessions of a lower one, which may be null. Under guard only a quorum can do so, and the
+     * lower claim no longer serves, so that does not count.
+     */
+    public boolean restartsEmpty(Claim lower) {
+        return lower != null && rank.length > lower.rank.length && !isGuarded;
+    }
+
     static long[] readBoots(Reader in) {
         long[] boots = new long[in.count(SLOTS_MAX)];
         Arrays.setAll(boots, i -> in.u64());
@@ -51,15 +69,30 @@ public final class Claim {
         }
         int slot = in.u31();
         long epoch = in.uvarint();
-        int primary = in.u31();
-        if (primary >= boots.length) {
-            throw new MalformedException("a claim names boot " + primary + " of " + boots.length);
-        }
-        for (int backups = in.count(LIST_MAX); backups > 0; backups--) {
-            in.uvarint();
-        }
+        long primary = readBoot(in, boots);
+        long[] backups = new long[in.count(LIST_MAX)];
+        Arrays.setAll(backups, i -> readBoot(in, boots));
         long[] rank = new long[in.count(LIST_MAX) + 1];
         Arrays.setAll(rank, i -> i < rank.length - 1 ? in.uvarint() : epoch);
-        return new Claim(slot, boots[primary], rank, in.uvarint());
+        long seen = in.uvarint();
+        skipLineage(in);
+        long wholeSince = in.hasMore() ? in.uvarint() : 0;
+        return new Claim(slot, primary, backups, rank, seen, wholeSince != 0);
+    }
+
+    private static long readBoot(Reader in, long[] boots) {
+        int index = in.u31();
+        if (index >= boots.length) {
+            throw new MalformedException("a claim names boot " + index + " of " + boots.length);
+        }
+        return boots[index];
+    }
+
+    private static void skipLineage(Reader in) {
+        for (int turns = in.hasMore() ? in.count(LIST_MAX) : 0; turns > 0; turns--) {
+            in.uvarint(); // epoch
+            in.uvarint(); // primary
+            in.u64(); // clock
+        }
     }
 }

@@ -65,13 +65,23 @@ public final class ScriptedNode implements AutoCloseable {
 
     /** Sets the layout, and sends it to a subscriber. The first member is the primary; a member's boot is its port. */
     public void announce(long cluster, long epoch, ScriptedNode... members) {
+        announce(cluster, claim(epoch), members);
+    }
+
+    /** Like {@link #announce}, with a claim that restarts the slot as empty after epoch 1. {@code wholeSince} is not 0 under guard. */
+    public void announceEmptied(long wholeSince, ScriptedNode... members) {
+        Writer claim = new Writer().uvarint(0).uvarint(2).uvarint(0).uvarint(0).uvarint(1).uvarint(1).uvarint(1).uvarint(0);
+        announce(1, claim.uvarint(wholeSince).toByteArray(), members);
+    }
+
+    private void announce(long cluster, byte[] claim, ScriptedNode... members) {
         Writer out = new Writer().uvarint(LayoutMessage.FRAME_TYPE);
         int payload = out.beginRecord();
         out.u64(cluster).uvarint(1).uvarint(members.length);
         for (ScriptedNode member : members) {
             out.bytes(new Writer().u64(member.listener.getLocalPort()).text("n").text(member.address()).text("").u8(0).toByteArray());
         }
-        out.uvarint(1).u64(members[0].listener.getLocalPort()).uvarint(1).bytes(claim(epoch));
+        out.uvarint(1).u64(members[0].listener.getLocalPort()).uvarint(1).bytes(claim);
         layout = out.endRecord(payload).toByteArray();
         if (subscribed != null) {
             subscribed.write(Chunk.DATA, 0, layout);
