@@ -42,6 +42,8 @@ type simClock struct {
 
 // simTick is the next scheduled call of Core.Tick.
 type simTick struct {
+	isSkipped bool // the node is silent; see world.setAside
+
 	at  time.Duration
 	run func()
 }
@@ -125,7 +127,7 @@ func (w *world) tick(n *simNode) {
 		return // a step has scheduled an earlier tick
 	}
 	n.tick.at = w.now + time.Hour
-	if n.pause.active {
+	if n.pause.active || n.tick.isSkipped {
 		w.tickAt(n, w.now+10*time.Millisecond)
 		return
 	}
