@@ -23,7 +23,7 @@ type illness struct {
 	capacity aside.Capacity
 	silence  aside.Silence
 
-	opinion     aside.Opinion // opinion is what this node publishes.
+	opinion     aside.Opinion // opinion is what this node publishes, apart from its setting.
 	repeatUntil time.Duration // repeatUntil is an Instant.Mono.
 	aside       string        // aside names the member that is set aside, or is empty.
 }
@@ -34,8 +34,8 @@ func (n *Node) updateOpinion(alive []meta) (isRecent bool) {
 	defer n.mu.Unlock()
 	n.noteSilentMembers(alive)
 	now, ill := n.cfg.Clock().Mono, &n.illness
-	opinion := aside.Opinion{TakesPart: true, Blames: ill.witness.Blame(now), IsAtCapacity: ill.capacity.IsReached(now, n.resourceUse())}
-	if !n.cfg.KeepIllMembers && opinion != ill.opinion {
+	opinion := aside.Opinion{Blames: ill.witness.Blame(now), IsAtCapacity: ill.capacity.IsReached(now, n.resourceUse())}
+	if opinion != ill.opinion {
 		ill.opinion, ill.repeatUntil = opinion, now+opinionRepeatedFor
 	}
 	return now < ill.repeatUntil
@@ -73,7 +73,7 @@ func (n *Node) chooseAside(alive []meta) []replica.Member {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.setAside(aside.Choose(opinions, max(n.cfg.MinCopies, n.fewestVoters())))
+	n.setAside(aside.Choose(opinions, max(n.cfg.MinCopies, n.fewestVoters())), alive)
 	members := make([]replica.Member, 0, len(alive))
 	for _, m := range alive {
 		member := m.member()
@@ -91,15 +91,16 @@ func (n *Node) fewestVoters() int {
 	return 0
 }
 
-// setAside records and reports a change of the member that is set aside. Node.mu is held.
-func (n *Node) setAside(name string) {
+// setAside records and reports a change of the member that is set aside. One that has gone down is reported as that. Node.mu is held.
+func (n *Node) setAside(name string, alive []meta) {
 	before := n.illness.aside
 	if name == before {
 		return
 	}
 	now := n.cfg.Clock()
 	n.illness.aside = name
-	if before != "" {
+	isBack := slices.ContainsFunc(alive, func(m meta) bool { return m.name == before })
+	if isBack {
 		n.log.Info(eventMemberBack, "peer", before)
 		n.telemetry.recentEvents.add(timeOf(now.Wall), eventMemberBack, before, 1)
 	}

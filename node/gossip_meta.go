@@ -46,11 +46,8 @@ const metaRecords = 1 << 4
 // metaOrdered is the flag of a member that has started with an order to open its site.
 const metaOrdered = 1 << 5
 
-// metaSetsAside is the flag of a member that takes part in setting ill members aside. Releases up to v0.7 do not.
-const metaSetsAside = 1 << 6
-
 // metaAtCapacity is the flag of a member that cannot take a share of another member's slots.
-const metaAtCapacity = 1 << 7
+const metaAtCapacity = 1 << 6
 
 var errMeta = errors.New("gossip: member speaks another version; upgrade the older of the two")
 
@@ -112,7 +109,7 @@ func (m meta) member() replica.Member {
 }
 
 func (m meta) opinion() aside.Opinion {
-	return aside.Opinion{TakesPart: m.flags&metaSetsAside != 0, IsAtCapacity: m.flags&metaAtCapacity != 0, Blames: m.settings.blames}
+	return aside.Opinion{TakesPart: m.settings.illPolicy == illSetAside, IsAtCapacity: m.flags&metaAtCapacity != 0, Blames: m.settings.blames}
 }
 
 // meta is this node's own metadata. Node.mu is held.
@@ -135,9 +132,6 @@ func (n *Node) meta() meta {
 	}
 	if n.standby.order() != nil {
 		m.flags |= metaOrdered
-	}
-	if n.illness.opinion.TakesPart {
-		m.flags |= metaSetsAside
 	}
 	if n.illness.opinion.IsAtCapacity {
 		m.flags |= metaAtCapacity
