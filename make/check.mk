@@ -1,7 +1,7 @@
 # The static checks, and the tests that need only Go.
 
 .PHONY: static format vet modules vuln lint lint-main lint-nested imports cross race race-in-process race-processes simulation-test process-test slow-test
-.PHONY: test-all suite-times test-packages splits hundred replay fuzz cover
+.PHONY: test-all suite-times test-packages splits scorecard hundred replay fuzz cover
 
 bin/adapters.work: MODULES = $(ADAPTERS)
 bin/nested.work: MODULES = $(NESTED)
@@ -48,8 +48,8 @@ race: race-in-process race-processes ## test the concurrent packages under the r
 
 # Packages whose tests start processes.
 PROCESSES := /(chaos|chaos/lab|chaos/disc|child.*|cmd/sessnode.*|examples/.*|integration/.*)$$
-# Packages that start no goroutine.
-SEQUENTIAL := /(failover|replica|ring|chaos/check|repocheck)$$
+# Packages that only compute. They start no goroutine, except for the scorecard, whose code the tests of node and client race too.
+COMPUTING := /(failover|replica|ring|chaos/check|repocheck|scorecard)$$
 # The packages of the product whose own code starts goroutines or takes locks. The tests of client, proxy and redis run whole nodes, so the
 # quick run leaves out those of package node, which take as long as all others together. It also leaves out package archive.
 STARTING_GOROUTINES = $(sort $(dir $(shell grep -rlE '^\s*go |\.Go\b|sync\.(RW)?Mutex' --include='*.go' --exclude='*_test.go' \
@@ -60,7 +60,7 @@ race-in-process race-processes: CGO_ENABLED := 1
 # One CPU each: the detector crashes when two run the timers of a synctest bubble (golang/go#78156). Package node takes longest, so it is first.
 race-in-process: bin/adapters.work
 ifeq ($(QUICK),)
-	$(RACE) -cpu 1 ./node $$($(GO) list ./... | grep -Ev '$(PROCESSES)|$(SEQUENTIAL)')
+	$(RACE) -cpu 1 ./node $$($(GO) list ./... | grep -Ev '$(PROCESSES)|$(COMPUTING)')
 	$(IN_ADAPTERS) $(RACE) -cpu 1 $(call packages,$(ADAPTERS))
 	cd client/frameworks && $(RACE) $(GIN_TAGS) -cpu 1 ./...
 else
@@ -76,8 +76,8 @@ race-processes:
 SHORTENED = $(GO) list $(filter-out ./store/archive/postgres/ $(NESTED:%=./%%),$(sort $(dir $(shell \
 	grep -rlE 'testenv\.(Slow|.*Seed)|testing\.Short' --include='*_test.go' --exclude-dir=bin --exclude-dir=node_modules .))))
 
-simulation-test: ## the simulations of the protocol with all their seeds; needs only Go
-	GOGC=400 $(GO) test -vet=off -timeout 30m $$($(SHORTENED) | grep -E '$(SEQUENTIAL)')
+simulation-test: ## the simulations of the protocol with all their seeds, and a part of the scorecard; needs only Go
+	GOGC=400 $(GO) test -vet=off -timeout 30m $$($(SHORTENED) | grep -E '$(COMPUTING)')
 
 process-test: ## the tests that wait for real processes: the command's scripts and chaos runs; needs only Go
 	$(GO) test -vet=off -timeout 15m $$($(SHORTENED) | grep -E '$(PROCESSES)')
@@ -85,7 +85,7 @@ process-test: ## the tests that wait for real processes: the command's scripts a
 # The modules that are left out belong to bench-test, deploy-test and redis-test.
 slow-test: OTHER_MODULES = $(filter-out $(ADAPTERS) bench/peers/ deploy/e2e/ examples/redis/go/ integration/go/,$(NESTED))
 slow-test: bin/nested.work ## the other tests that `make test` skips, and those of the tools and examples that are modules of their own; needs only Go
-	packages=$$($(SHORTENED) | grep -Ev '$(PROCESSES)|$(SEQUENTIAL)') && tests=$$(.ci/slow-tests $$($(GO) list -f '{{.Dir}}' $$packages)) && \
+	packages=$$($(SHORTENED) | grep -Ev '$(PROCESSES)|$(COMPUTING)') && tests=$$(.ci/slow-tests $$($(GO) list -f '{{.Dir}}' $$packages)) && \
 		$(GO) test -vet=off -timeout 30m -run "$$tests" $$packages
 	$(IN_NESTED) $(GO) test -vet=off -timeout 15m $(call packages,$(OTHER_MODULES))
 
@@ -103,6 +103,9 @@ test-packages: # the programs without which some Go tests are skipped
 
 splits: ## run whole nodes through every kind of network partition, for hours of virtual time
 	NODE_SPLITS=long $(GO) test ./node -run '^TestSplits$$' -v -timeout 60m
+
+scorecard: ## make one node ill in many ways, in virtual time, and check that the cluster does as well as if it were dead; three minutes
+	GOGC=400 $(GO) test ./internal/harness/scorecard -v -cpu 1 -timeout 60m -full $(ARGS)
 
 hundred: ## measure idle traffic and failover time with ten and NODES=100 nodes in virtual time; three minutes
 	$(GO) test ./node -run '^TestLargeCluster$$' -v -count 1 -timeout 60m -nodes $(NODES)

@@ -1,0 +1,168 @@
+package scorecard
+
+import (
+	"fmt"
+	"io"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/chaos/simnet"
+	"github.com/sessnode/sessnode/internal/harness/testcluster"
+	"github.com/sessnode/sessnode/internal/text/nodelog"
+	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/store/storetest"
+)
+
+// cluster is the nodes of one cell. The node with the index 0 is n1, which falls ill.
+type cluster struct {
+	*testcluster.Network
+	t       *testing.T
+	setup   setup
+	addrs   []string
+	disks   []*storetest.Memory
+	logs    []*journal // logs has one for each node.
+	log     *journal   // log has the lines of all nodes and of the site.
+	illTill time.Time
+
+	mu        sync.Mutex          // mu guards the rest.
+	nodes     []*testcluster.Node // nodes has nil for one that is dead.
+	isSuspect map[string]bool     // isSuspect has the nodes that do not count as healthy.
+}
+
+// setup is a cluster's size and the settings that differ from the defaults.
+type setup struct {
+	nodes    int
+	backups  int
+	split    string
+	hasDisks bool
+}
+
+func (s setup) String() string {
+	text := fmt.Sprintf("%d nodes %s", s.nodes, s.split)
+	if s.backups > 0 {
+		text += fmt.Sprintf("%d backups", s.backups)
+	}
+	if s.hasDisks {
+		text += "with disks"
+	}
+	return strings.TrimSpace(text)
+}
+
+func host(i int) string { return fmt.Sprint("10.0.0.", i+1) }
+func name(i int) string { return fmt.Sprint("n", i+1) }
+
+// startCluster starts the nodes in the test's bubble, and waits until they have made all copies.
+func startCluster(t *testing.T, s setup, log *journal) *cluster {
+	c := &cluster{Network: testcluster.NewNetwork(t), t: t, setup: s, log: log}
+	c.nodes, c.isSuspect = make([]*testcluster.Node, s.nodes), map[string]bool{name(0): true}
+	for i := range s.nodes {
+		c.addrs = append(c.addrs, host(i)+":7946")
+		c.disks = append(c.disks, storetest.NewMemory())
+		c.logs = append(c.logs, &journal{})
+	}
+	for i := range s.nodes {
+		c.start(i)
+	}
+	time.Sleep(3 * time.Second)
+	for began := time.Now(); !testcluster.Settled(c.nodes); time.Sleep(time.Second) {
+		if time.Since(began) > time.Minute {
+			t.Fatal("the nodes do not form a cluster")
+		}
+	}
+	return c
+}
+
+func (c *cluster) start(i int) {
+	conf := c.NodeConfig(name(i), c.addrs[i], c.addrs...)
+	conf.Slots = 0 // This selects the product's default, which is more than other tests use.
+	conf.Backups, conf.Split = c.setup.backups, c.setup.split
+	conf.Log = slog.New(slog.NewTextHandler(io.MultiWriter(c.logs[i], c.log), nil)).With("at", name(i))
+	if c.setup.hasDisks {
+		conf.Store = c.disks[i]
+	}
+	started := testcluster.Run(c.t, conf)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.nodes[i] = started
+}
+
+func (c *cluster) kill(i int) {
+	c.mu.Lock()
+	killed := c.nodes[i]
+	c.nodes[i] = nil
+	c.mu.Unlock()
+	killed.Kill()
+}
+
+// suspect stops counting a node as healthy.
+func (c *cluster) suspect(i int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.isSuspect[name(i)] = true
+}
+
+// wait sleeps for some time, but not beyond the end of the illness. It reports whether the illness still lasts.
+func (c *cluster) wait(d time.Duration) bool {
+	time.Sleep(min(d, time.Until(c.illTill)))
+	return time.Now().Before(c.illTill)
+}
+
+// mend ends the illness.
+func (c *cluster) mend() {
+	c.Heal()
+	c.SetLatency(simnet.Any, simnet.Any, 200*time.Microsecond, 0)
+	c.SetLoss(simnet.Any, simnet.Any, 0)
+	if c.nodes[0] == nil {
+		c.start(0)
+	}
+}
+
+// otherStatuses returns the statuses of the running nodes other than n1.
+func (c *cluster) otherStatuses() (all []node.Status) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, n := range c.nodes[1:] {
+		if n != nil {
+			all = append(all, n.Status())
+		}
+	}
+	return all
+}
+
+// removals returns from how many slots the healthy nodes have removed a healthy node, and from how many they have removed n1.
+func (c *cluster) removals() (ofHealthy, ofIll int) {
+	for i, log := range c.logs {
+		if c.isSuspect[name(i)] {
+			continue
+		}
+		removed := nodelog.Removals(log.String())
+		ofIll += removed[name(0)]
+		for peer, slots := range removed {
+			if !c.isSuspect[peer] {
+				ofHealthy += slots
+			}
+		}
+	}
+	return ofHealthy, ofIll
+}
+
+// journal is a log in memory.
+type journal struct {
+	mu   sync.Mutex // mu guards text.
+	text strings.Builder
+}
+
+func (j *journal) Write(line []byte) (int, error) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.text.Write(line)
+}
+
+func (j *journal) String() string {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.text.String()
+}

@@ -1,0 +1,16 @@
+// Package scorecard tests that one ill node is no worse than a dead one (G13). It has only tests.
+//
+// Each cell of the scorecard runs whole nodes and a site with the Go client in virtual time, with default settings and 50 requests a second.
+// The node n1 falls ill, and the cell checks what the visitors, the logs and the status show. Runs do not repeat exactly, so a cell that
+// fails prints its log.
+//
+// A few cells run by default. `make scorecard` runs all, and prints a table with these columns:
+//
+//	failed    the requests that failed, of those that began ten seconds or more after the illness
+//	slowest   the longest time that one of those requests took
+//	wrong     the answers that lacked a session or an acknowledged write, at any time
+//	deposed   the slots from which a healthy node removed a healthy one
+//	aside     when all healthy nodes had set n1 aside for good
+//	named     when all healthy nodes warned of n1 for good
+//	held      the copies that n1 had at the end of the illness
+package scorecard

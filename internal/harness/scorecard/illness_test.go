@@ -1,0 +1,71 @@
+package scorecard
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/sessnode/sessnode/chaos/simnet"
+)
+
+// An illness befalls n1. If run has to keep it going, run returns when cluster.wait reports the end. The cluster then mends the network.
+type illness struct {
+	name string
+	run  func(*cluster)
+}
+
+var (
+	dead = illness{"dead", func(c *cluster) { c.kill(0) }}
+	deaf = illness{"receives nothing", func(c *cluster) { c.CutOneWay(simnet.Any, host(0)) }}
+
+	slowLink = illness{"slow link to n2", func(c *cluster) {
+		c.suspect(1)
+		c.delay(host(1), 300*time.Millisecond)
+	}}
+)
+
+func slow(roundTripMS time.Duration) illness {
+	return illness{fmt.Sprintf("round trip %d ms", roundTripMS), func(c *cluster) { c.delay(simnet.Any, roundTripMS*time.Millisecond) }}
+}
+
+func lossy(percentOut, percentIn float64) illness {
+	return illness{fmt.Sprintf("loses %v%% out %v%% in", percentOut, percentIn), func(c *cluster) {
+		c.SetLoss(host(0), simnet.Any, percentOut/100)
+		c.SetLoss(simnet.Any, host(0), percentIn/100)
+	}}
+}
+
+func flapping(downMS, upMS time.Duration) illness {
+	return cycle("flaps", downMS, upMS, func(c *cluster) { c.Isolate(host(0)) }, (*cluster).Heal)
+}
+
+func crashing(downMS, upMS time.Duration) illness {
+	return cycle("crashes", downMS, upMS, func(c *cluster) { c.kill(0) }, func(c *cluster) { c.start(0) })
+}
+
+// cycle takes n1 down and up again and again. The time for which it is up varies, so that it is in step with no timer of the nodes.
+func cycle(verb string, downMS, upMS time.Duration, down, up func(*cluster)) illness {
+	return illness{fmt.Sprintf("%s %d ms down %d up", verb, downMS, upMS), func(c *cluster) {
+		for isIll := true; isIll; isIll = c.wait(upMS*time.Millisecond + rand.N(100*time.Millisecond)) {
+			down(c)
+			c.wait(downMS * time.Millisecond)
+			up(c)
+		}
+	}}
+}
+
+// thenSecondDies also kills n2, when n1 has been set aside and its copies have been made again.
+func (i illness) thenSecondDies() illness {
+	return illness{i.name + ", n2 dies", func(c *cluster) {
+		i.run(c)
+		c.wait(15 * time.Second)
+		c.suspect(1)
+		c.kill(1)
+	}}
+}
+
+// delay gives the links between n1 and another host a round trip, to which jitter adds up to a fifth.
+func (c *cluster) delay(other string, roundTrip time.Duration) {
+	c.SetLatency(host(0), other, roundTrip/2, roundTrip/10)
+	c.SetLatency(other, host(0), roundTrip/2, roundTrip/10)
+}
