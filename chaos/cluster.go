@@ -165,11 +165,15 @@ func textOf(err error) string {
 func (c *cluster) checkHealthy(ctx context.Context) error {
 	least, most := c.memberRange()
 	primaries := c.primariesOnSpares(ctx)
-	statuses, err := c.Healthy(ctx, c.Founders, least, most)
-	if err != nil {
-		return err
-	}
-	for _, s := range statuses {
+	total := 0
+	for _, m := range c.Founders {
+		s, err := c.statusForWaits(ctx, m)
+		if err != nil {
+			return fmt.Errorf("%s does not answer: %w", m.Name, err)
+		}
+		if err := localcluster.Lacks(&s, least, most); err != nil {
+			return err
+		}
 		if s.Held.Holder > 0 {
 			return fmt.Errorf("%s has %d slots to be merged", s.Node, s.Held.Holder)
 		}
@@ -183,8 +187,9 @@ func (c *cluster) checkHealthy(ctx context.Context) error {
 			return fmt.Errorf("%s has not agreed on the voters yet", s.Node)
 		}
 		primaries += s.Held.Primary
+		total = s.Slots.Total
 	}
-	if total := statuses[0].Slots.Total; primaries != total {
+	if primaries != total {
 		return fmt.Errorf("%d primaries for %d slots", primaries, total)
 	}
 	return nil

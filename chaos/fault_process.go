@@ -29,11 +29,11 @@ func (s *runState) revive(ctx context.Context, m *child.Process) error {
 	return s.awaitReady(ctx, child.Group{m})
 }
 
-// awaitReady waits until restarted nodes are ready.
+// awaitReady waits until restarted nodes are ready or set aside.
 func (s *runState) awaitReady(ctx context.Context, nodes child.Group) error {
 	return nodes.Await(ctx, startLimit, func() error {
 		for _, m := range nodes {
-			status, err := s.Status(ctx, m)
+			status, err := s.statusForWaits(ctx, m)
 			if err == nil && !status.Ready {
 				err = fmt.Errorf("%s is not ready again: %s", m.Name, status.Reason)
 			}

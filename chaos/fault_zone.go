@@ -52,9 +52,10 @@ func (s *runState) killZone(ctx context.Context, zone string) (activeFault, erro
 }
 
 // awaitSpread waits until every slot is on its preferred replicas, which are in different zones. While a zone is away, the others make
-// new copies among themselves, so a cluster can have all its copies and still not survive the loss of a zone.
+// new copies among themselves, so a cluster can have all its copies and still not survive the loss of a zone. A member that is set aside
+// may be the only one of its zone, so this waits for its return.
 func (c *cluster) awaitSpread(ctx context.Context) error {
-	return c.awaitCheck(ctx, healthyLimit, func(ctx context.Context) error {
+	return c.awaitCheck(ctx, asideLimit+healthyLimit, func(ctx context.Context) error {
 		if err := c.AtHome(ctx, c.Founders); err != nil {
 			return err
 		}
