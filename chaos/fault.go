@@ -35,6 +35,9 @@ type activeFault struct {
 	// harm, if not nil, is called after end. It describes what trouble on a host has broken.
 	harm func(ctx context.Context) []string
 
+	// illness is nil unless the fault makes a node ill. It is filled in by end.
+	illness *history.Illness
+
 	// missed reports whether the fault had no effect. If it is nil, the fault had no effect unless it dropped packets.
 	missed func(dropped uint64) bool
 
@@ -157,7 +160,7 @@ func (s *runState) inject(ctx context.Context, step Step, whole time.Duration) {
 	resumed, probeNote := endProbe(begun, ending)
 	dropped, err := fault.end(context.WithoutCancel(ctx))
 	f := history.Fault{Kind: fault.kind, Whom: fault.targets, From: from, Until: s.now(), Whole: whole, Dropped: int64(dropped), InFlight: inFlight,
-		Begun: int(s.tally.asked.Load() - asked), Note: joinNotes(fault.note, probeNote), Zone: fault.zone}
+		Begun: int(s.tally.asked.Load() - asked), Note: joinNotes(fault.note, probeNote), Zone: fault.zone, Illness: fault.illness}
 	if fault.since > 0 {
 		f.From = fault.since
 	}
@@ -279,6 +282,8 @@ func (s *runState) beginFault(ctx context.Context, step Step) (activeFault, erro
 		return s.skew(ctx, s.Founders.Named(step.Whom[0]), step)
 	case ClockJump, BlockedLog, ClosedLog, FewFiles, OverlappingPauses:
 		return s.troubleHost(ctx, s.Founders.Named(step.Whom[0]), step)
+	case SlowNode, FlappingNode:
+		return s.makeIll(step)
 	case StopReading:
 		return s.stopReading(ctx)
 	case Blackout, PowerCut, Disaster:

@@ -39,7 +39,7 @@ func (s *runState) beginNetworkFault(step Step) (activeFault, error) {
 		a, b := s.halves(step.Whom[0])
 		return s.cutLinks(fault, lab.Between(a, b, false))
 	case Flap:
-		return s.flap(fault, lab.Between(step.Whom, step.Against, false))
+		return s.flap(fault, lab.Between(step.Whom, step.Against, false), flapEvery, flapEvery)
 	}
 	return s.degrade(fault, step)
 }
@@ -130,7 +130,7 @@ func (s *runState) halves(bridge string) (a, b []string) {
 }
 
 // flap repeatedly cuts and restores links.
-func (s *runState) flap(fault activeFault, links []lab.Link) (activeFault, error) {
+func (s *runState) flap(fault activeFault, links []lab.Link, down, up time.Duration) (activeFault, error) {
 	damage := lab.Damage{Kind: lab.Cut, Links: links}
 	f, err := s.lab.Begin(damage)
 	if err != nil {
@@ -140,13 +140,15 @@ func (s *runState) flap(fault activeFault, links []lab.Link) (activeFault, error
 	var failed error
 	stop := background.Go(context.Background(), func(ctx context.Context) { // ends when the fault does, which joins it
 		for failed == nil {
+			pause := up
 			if f != nil {
 				n, err := ending(f)(ctx)
 				dropped, failed, f = dropped+n, err, nil
 			} else {
 				f, failed = s.lab.Begin(damage)
+				pause = down
 			}
-			if !sleep.For(ctx, flapEvery) {
+			if !sleep.For(ctx, pause) {
 				break
 			}
 		}

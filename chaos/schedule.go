@@ -31,6 +31,9 @@ const (
 	Pull    Kind = "pull"    // a node, or primary: its network cable is unplugged
 	Rolling Kind = "rolling" // *: each node restarts in turn, and is down for the duration
 
+	SlowNode     Kind = "slow-node"     // a node, or primary: its round trip to all others is 300 ms
+	FlappingNode Kind = "flapping-node" // likewise: it is cut off from all others for 0.7 s, every 2.2 s
+
 	Blackout Kind = "blackout" // *: SIGKILL to all nodes at once; they restart from their disks at the end
 	PowerCut Kind = "powercut" // *: the same, and unsynced writes are lost
 	Disaster Kind = "disaster" // *: the same, and the disks are erased, so the nodes restore from the archive
@@ -197,6 +200,9 @@ func (s Schedule) validate(z zoning, lease time.Duration) error {
 		if err == nil {
 			err = s.checkNoRoute(i, lease)
 		}
+		if err == nil {
+			err = step.checkIllness(z.nodes, lease)
+		}
 		if err == nil && step.Kind == Join && s.stopsAll() {
 			err = errors.New("blackout, powercut, disaster, staggered-restart and others stop only the initial nodes: remove the join faults")
 		}
@@ -255,7 +261,7 @@ func (s *Step) validate() error {
 			return errors.New("name one node, or primary, or one zone")
 		}
 	case Pause, Restart, Bridge, Pull, Skew, Join, FullDisc, ReadOnlyDisc, HungDisc, SlowDisc, TornDisc, OldDisc, GoneDisc, DamagedDisk,
-		ClockJump, BlockedLog, ClosedLog, FewFiles, OverlappingPauses:
+		ClockJump, BlockedLog, ClosedLog, FewFiles, OverlappingPauses, SlowNode, FlappingNode:
 		if sided || !alone || !isNode(s.Whom[0]) || s.Kind == Join && s.Whom[0] == BusyPrimary {
 			return errors.New("name one node, or primary")
 		}

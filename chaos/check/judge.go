@@ -100,7 +100,7 @@ func (j *Judge) session(name string) *session {
 
 // All returns the verdicts of all checkers, in the order of the guarantees. For a run of the Redis API it returns one verdict
 // for each Redis workload instead. More verdicts follow: about users, session events, tokens, watches and outdated copies if there
-// were any, about the failover time under guard, and after ordinary network faults about whether they went unnoticed.
+// were any, about the failover time under guard, about ill nodes, and after ordinary network faults about whether they went unnoticed.
 func (j *Judge) All() []Verdict {
 	var all []Verdict
 	if j.h.Run.Redis {
@@ -126,6 +126,9 @@ func (j *Judge) All() []Verdict {
 		all = append(all, j.failover())
 	}
 	if v := j.hosts(); v.Looked > 0 {
+		all = append(all, v)
+	}
+	if v := j.illNode(); v.Result != Nothing {
 		all = append(all, v)
 	}
 	if j.h.Run.Ordinary {

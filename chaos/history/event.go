@@ -76,10 +76,19 @@ type Fault struct {
 	OfHost bool     `json:"of_host,omitempty"`
 	Harm   []string `json:"harm,omitempty"`
 
+	// Illness is set if the fault made one node slow or let it flap.
+	Illness *Illness `json:"illness,omitempty"`
+
 	// OthersLost means that all nodes which the fault had not taken away restarted during it, without disks. After such a restart,
 	// with or without disks, Warnings has the warnings in the nodes' statuses once they were one cluster again.
 	OthersLost bool     `json:"others_lost,omitempty"`
 	Warnings   []string `json:"warnings,omitempty"`
+}
+
+// Illness says how the healthy nodes have coped with an ill one.
+type Illness struct {
+	Deposed int      `json:"deposed,omitempty"` // Deposed counts the slots from which one healthy node removed another.
+	Unaware []string `json:"unaware,omitempty"` // Unaware lists those whose status did not show the ill node as set aside at the end.
 }
 
 // Held lists the slots of which the nodes of a fault had a copy, shortly before it began.

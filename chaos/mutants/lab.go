@@ -24,6 +24,11 @@ const (
 
 	labCheckLoad = "10s"
 
+	// The check ill-node lets requests fail for ten seconds. Its load is light, because nodes that lack CPU time set nobody aside.
+	labIllLoad  = "20s"
+	labIllRate  = "50"
+	labIllSlots = "128"
+
 	labGuardNodes = 5 // so that a minority can hold all replicas of a slot
 	labGuardLoad  = "10s"
 )
@@ -54,6 +59,8 @@ func (r *runner) lab(ctx context.Context, b *build, dir string, m mutant) (findi
 	switch {
 	case m.redis != "":
 		load = []string{"-duration", labRedisLoad, "-redis"}
+	case m.check == "ill-node":
+		load = []string{"-duration", labIllLoad, "-rate", labIllRate, "-slots", labIllSlots}
 	case m.check != "":
 		load = []string{"-duration", labCheckLoad}
 	case m.guard:

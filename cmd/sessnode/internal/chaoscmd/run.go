@@ -91,6 +91,10 @@ disaster with one flipped bit, is never generated.
 Also never generated are mtu (size=1280 icmp=yes), egress-drop (share=5%), no-route and rebind. If a schedule has only
 these and reorder, no request may fail and no slot may fail over.
 
+Nor are slow-node, a round trip of 300 ms, and flapping-node, an outage of 0.7 s every 2.2 s. Give them 15 s or more.
+The others must set that node aside, and from ten seconds on no request may fail.
+  5s slow-node node-2 20s                       5s flapping-node primary 20s
+
 Nor are staggered-restart, in which the nodes stop gracefully in turn and start together from disks of different ages,
 and with=kill:others or with=restart:others, which restart all other nodes during a pause, cut, isolate or pull.
   5s staggered-restart * 3s with=kill:node-5    20s pause node-1 9s with=restart:others
