@@ -19,15 +19,8 @@ import (
 func TestSilentMachine(t *testing.T) {
 	const visitors, waitMax = 32, 600 * time.Millisecond
 	inWorld(t, func(t *testing.T, w *world) {
-		for i := 1; i <= 3; i++ {
-			w.start(i, node.Config{})
-		}
-		w.wantReady(true, 10*time.Second)
-		time.Sleep(5 * time.Second)
-		ctx, stop := context.WithCancel(t.Context())
+		listener, stop := w.serveThreeNodes()
 		defer stop()
-		listener := testcluster.NewPipes()
-		w.runs.Go(func() { _ = redis.New(redis.Config{Store: w, Ready: w.Ready, Log: discard}).Serve(ctx, listener) })
 
 		var visits sync.WaitGroup
 		end := time.Now().Add(4 * time.Second)
@@ -68,15 +61,8 @@ func TestSilentMachine(t *testing.T) {
 // A node that is alone for two seconds restarts the slots of the others as empty. The proxy must not read from those when the node returns.
 func TestNoKeyIsMissingWhenANodeReturns(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
-		for i := 1; i <= 3; i++ {
-			w.start(i, node.Config{})
-		}
-		w.wantReady(true, 10*time.Second)
-		time.Sleep(5 * time.Second)
-		ctx, stop := context.WithCancel(t.Context())
+		listener, stop := w.serveThreeNodes()
 		defer stop()
-		listener := testcluster.NewPipes()
-		w.runs.Go(func() { _ = redis.New(redis.Config{Store: w, Ready: w.Ready, Log: discard}).Serve(ctx, listener) })
 		conn := listener.Dial()
 		defer conn.Close()
 		replies := bufio.NewReader(conn)
@@ -102,4 +88,17 @@ func TestNoKeyIsMissingWhenANodeReturns(t *testing.T) {
 			time.Sleep(4 * time.Second)
 		}
 	})
+}
+
+// serveThreeNodes starts a cluster and the proxy's Redis API, which runs until stop is called.
+func (w *world) serveThreeNodes() (listener *testcluster.Pipes, stop func()) {
+	for i := 1; i <= 3; i++ {
+		w.start(i, node.Config{})
+	}
+	w.wantReady(true, 10*time.Second)
+	time.Sleep(5 * time.Second)
+	ctx, stop := context.WithCancel(w.t.Context())
+	listener = testcluster.NewPipes()
+	w.runs.Go(func() { _ = redis.New(redis.Config{Store: w, Ready: w.Ready, Log: discard}).Serve(ctx, listener) })
+	return listener, stop
 }
