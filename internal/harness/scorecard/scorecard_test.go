@@ -23,12 +23,12 @@ type cell struct {
 	lasts   time.Duration // lasts is illnessDefault if it is zero.
 }
 
-// quickCells have illnesses that leave little to chance, because gossip keeps n1 as a member throughout.
+// quickCells leave little to chance. In a crash loop or under loss, a request can come close to its timeout.
 func quickCells() []cell {
 	return []cell{
 		{setup: setup{nodes: 3}, illness: slow(260), promise: asIfDead},
 		{setup: setup{nodes: 3}, illness: flapping(400, 1000), promise: asIfDead},
-		{setup: setup{nodes: 3}, illness: crashing(100, 3000), promise: asIfDead},
+		{setup: setup{nodes: 3}, illness: dead, promise: asIfDead},
 		{setup: setup{nodes: 3}, illness: slow(150), promise: keepsSlots},
 	}
 }
@@ -40,10 +40,10 @@ func otherCells() (all []cell) {
 		}
 	}
 	for _, nodes := range []int{3, 5} {
-		add(setup{nodes: nodes}, asIfDead, dead, slow(300), slow(500), lossy(45, 45), lossy(60, 0), deaf,
+		add(setup{nodes: nodes}, asIfDead, crashing(100, 3000), slow(300), slow(500), lossy(45, 45), lossy(60, 0), deaf,
 			flapping(700, 1500), flapping(2000, 5000), flapping(4000, 5000), crashing(1000, 3000))
 	}
-	add(setup{nodes: 5}, asIfDead, flapping(400, 1000), crashing(100, 3000), slow(300).thenSecondDies())
+	add(setup{nodes: 5}, asIfDead, dead, flapping(400, 1000), slow(300).thenSecondDies())
 	add(setup{nodes: 8}, asIfDead, slow(300), flapping(700, 1500))
 	add(setup{nodes: 3, split: node.SplitGuard}, asIfDead, slow(300), flapping(700, 1500))
 	add(setup{nodes: 5, backups: 2}, asIfDead, slow(300), flapping(700, 1500))
