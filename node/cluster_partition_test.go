@@ -93,6 +93,9 @@ func TestSplits(t *testing.T) {
 					s.do(c, ids)
 					acked := <-loggedOut
 					c.net.Heal()
+					if s.name == "flapping" {
+						c.waitWhileAside(4)
+					}
 					c.wait(30 * time.Second)
 					time.Sleep(20 * time.Second)
 					w.verify(c)

@@ -37,6 +37,24 @@ func (c *cluster) makeFirstSlow(wantAside bool) {
 	}
 }
 
+// waitWhileAside fails unless the node at an index is set aside, and waits until it is back, which takes a little over a minute.
+func (c *cluster) waitWhileAside(i int) {
+	c.t.Helper()
+	isAside := func() bool {
+		return slices.ContainsFunc(c.nodes[0].node.Status().Members, func(m node.MemberStatus) bool {
+			return m.SetAside && m.Address == c.nodes[i].addr
+		})
+	}
+	time.Sleep(10 * time.Second)
+	if !isAside() {
+		c.t.Fatalf("%s is not set aside", c.nodes[i].addr)
+	}
+	time.Sleep(time.Minute)
+	if isAside() {
+		c.t.Fatalf("%s is still set aside after 70 s", c.nodes[i].addr)
+	}
+}
+
 func TestSlowMemberIsSetAsideUntilItIsWell(t *testing.T) {
 	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {

@@ -307,7 +307,7 @@ func TestNodeIsBackSoonUnderAnotherAddress(t *testing.T) {
 			c.nodes[2].addr = fmt.Sprintf("10.0.2.%d:7946", i+1)
 			c.start(2, nil)
 			c.wait(8 * time.Second)
-			time.Sleep(time.Second)
+			time.Sleep(20 * time.Second) // A node that crashes more often is set aside.
 		}
 	})
 }

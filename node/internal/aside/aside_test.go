@@ -69,6 +69,17 @@ func TestDistantMemberIsNotBlamed(t *testing.T) {
 	}
 }
 
+func TestSingleLateAnswersAreNoLapses(t *testing.T) {
+	var w aside.Witness
+	for now := time.Second; now < time.Minute; now += time.Second {
+		w.NoteReply(now, "a", 220*time.Millisecond, lease)
+		w.NoteReply(now, "a", 190*time.Millisecond, lease)
+		if got := w.Blame(now); got != 0 {
+			t.Fatalf("blamed after %v", now)
+		}
+	}
+}
+
 func TestChoose(t *testing.T) {
 	const a, b, c, d = 0, 1, 2, 3
 	for _, test := range []struct {

@@ -3,6 +3,7 @@ package aside
 import (
 	"hash/crc32"
 	"math/bits"
+	"slices"
 	"time"
 )
 
@@ -13,6 +14,8 @@ const (
 	// leadMin is how many times as many lapses as any other the blamed member must have. A node that finds several members late is ill
 	// itself, or the whole network is.
 	leadMin = 3
+	// wereLateMax bounds Witness.wereLate, which would otherwise keep the members that have gone.
+	wereLateMax = 128
 )
 
 // Blame identifies a blamed member in gossip, whose metadata has no room for a second name. Zero means nobody.
@@ -26,7 +29,9 @@ func BlameOf(name string) Blame { return Blame(max(crc32.ChecksumIEEE([]byte(nam
 type Witness struct {
 	// lapses is keyed by name, so that it outlasts a member's restart. Blame removes the members that have had no lapse for a minute.
 	lapses map[string]lapses
-	blamed string
+	// wereLate names the members whose last answer was late, oldest first.
+	wereLate []string
+	blamed   string
 	// lastBlamed is the only member that may be blamed, until no member is unreliable. If requests overload a node, they overload its
 	// successor too, and blaming that one next would drive out one node after another.
 	lastBlamed string
@@ -43,11 +48,16 @@ func (l lapses) at(now time.Duration) lapses {
 	return lapses{l.bits << max((second-l.last)/time.Second, 0), second}
 }
 
-// NoteReply records the answer to a heartbeat. It is a lapse if it takes so long that the lease of the heartbeat before, which was sent a
-// third of a lease earlier, has expired meanwhile. A member that is distant but keeps its leases has no lapses.
+// NoteReply records the answer to a heartbeat. It is late if the lease of the heartbeat before, which was sent a third of a lease earlier,
+// has expired meanwhile. Two late answers in a row are a lapse. One alone delays requests only for a moment.
 func (w *Witness) NoteReply(now time.Duration, name string, roundTrip, lease time.Duration) {
-	if roundTrip > lease*2/3 {
+	switch isLate := roundTrip > lease*2/3; {
+	case !isLate:
+		w.wereLate = slices.DeleteFunc(w.wereLate, func(late string) bool { return late == name })
+	case slices.Contains(w.wereLate, name):
 		w.NoteLapse(now, name)
+	default:
+		w.wereLate = append(w.wereLate[max(len(w.wereLate)+1-wereLateMax, 0):], name)
 	}
 }
 
