@@ -15,6 +15,8 @@ const (
 	asideReason = "is set aside, because the other members find it unreliable"
 	// opinionRepeatedFor is how long a changed opinion is announced again every second. The member that it concerns misses many packets.
 	opinionRepeatedFor = 10 * time.Second
+	// refuteLeases is how many leases a member that is set aside gets to refute the report of its death.
+	refuteLeases = 10
 )
 
 // illness is the node's part in setting members aside. Node.mu guards it.
@@ -112,6 +114,17 @@ func (n *Node) setAside(name string, alive []meta) {
 
 // isAside reports whether this node is the one that is set aside. Node.mu is held.
 func (n *Node) isAside() bool { return n.illness.aside == n.self.Name }
+
+// mayOnlyBeLate reports whether a member that memberlist has called dead since an Instant.Mono may be alive behind a slow link. Probes
+// time out on the links of a member that is set aside, so it would otherwise vanish and return every second, and never stay for long enough
+// to connect. That member itself waits only for those that it hears, because it must notice at once that it is needed. Node.mu is held.
+func (n *Node) mayOnlyBeLate(now replica.Instant, m meta, since time.Duration) bool {
+	isHeard := n.core.Silence(now, m.boot) < 2*n.cfg.Lease
+	if m.name == n.illness.aside {
+		return isHeard || now.Mono-since < refuteLeases*n.cfg.Lease
+	}
+	return isHeard && n.isAside()
+}
 
 // isSilent reports whether the core's messages are dropped, so that the other members take over. Node.mu is held.
 func (n *Node) isSilent(now replica.Instant) bool { return n.illness.silence.Holds(now.Mono) }
