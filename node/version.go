@@ -1,12 +1,18 @@
 package node
 
-import "runtime/debug"
+import (
+	"runtime/debug"
+	"sync"
+)
 
 const modulePath = "github.com/sessnode/sessnode"
 
 // Version returns the sessnode version that the running program was built with, as recorded by the go command: a tag, a commit, or
 // "(devel)" if unknown. Status, metrics and other members report the same value.
-func Version() string {
+func Version() string { return version() }
+
+// version reads the build information once. Parsing it is slow, and gossip needs the version for every message about a member.
+var version = sync.OnceValue(func() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return "(devel)"
@@ -21,4 +27,4 @@ func Version() string {
 		return "(devel)"
 	}
 	return found.Version
-}
+})
