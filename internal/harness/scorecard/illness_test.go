@@ -24,8 +24,10 @@ var (
 	}}
 )
 
-func slow(roundTripMS time.Duration) illness {
-	return illness{fmt.Sprintf("round trip %d ms", roundTripMS), func(c *cluster) { c.delay(simnet.Any, roundTripMS*time.Millisecond) }}
+func milliseconds(n int) time.Duration { return time.Duration(n) * time.Millisecond }
+
+func slow(roundTripMS int) illness {
+	return illness{fmt.Sprintf("round trip %d ms", roundTripMS), func(c *cluster) { c.delay(simnet.Any, milliseconds(roundTripMS)) }}
 }
 
 func lossy(percentOut, percentIn float64) illness {
@@ -35,20 +37,20 @@ func lossy(percentOut, percentIn float64) illness {
 	}}
 }
 
-func flapping(downMS, upMS time.Duration) illness {
+func flapping(downMS, upMS int) illness {
 	return cycle("flaps", downMS, upMS, func(c *cluster) { c.Isolate(host(0)) }, (*cluster).Heal)
 }
 
-func crashing(downMS, upMS time.Duration) illness {
+func crashing(downMS, upMS int) illness {
 	return cycle("crashes", downMS, upMS, func(c *cluster) { c.kill(0) }, func(c *cluster) { c.start(0) })
 }
 
 // cycle takes n1 down and up again and again. The time for which it is up varies, so that it is in step with no timer of the nodes.
-func cycle(verb string, downMS, upMS time.Duration, down, up func(*cluster)) illness {
+func cycle(verb string, downMS, upMS int, down, up func(*cluster)) illness {
 	return illness{fmt.Sprintf("%s %d ms down %d up", verb, downMS, upMS), func(c *cluster) {
-		for isIll := true; isIll; isIll = c.wait(upMS*time.Millisecond + rand.N(100*time.Millisecond)) {
+		for isIll := true; isIll; isIll = c.wait(milliseconds(upMS) + rand.N(100*time.Millisecond)) {
 			down(c)
-			c.wait(downMS * time.Millisecond)
+			c.wait(milliseconds(downMS))
 			up(c)
 		}
 	}}
