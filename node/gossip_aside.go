@@ -36,7 +36,8 @@ func (n *Node) updateOpinion(alive []meta) (isRecent bool) {
 	defer n.mu.Unlock()
 	n.noteSilentMembers(alive)
 	now, ill := n.cfg.Clock().Mono, &n.illness
-	opinion := aside.Opinion{Blames: ill.witness.Blame(now), IsAtCapacity: ill.capacity.IsReached(now, n.resourceUse())}
+	blames := ill.witness.Blame(now)
+	opinion := aside.Opinion{Blames: blames, IsAtCapacity: ill.capacity.IsReached(now, n.resourceUse(blames))}
 	if opinion != ill.opinion {
 		ill.opinion, ill.repeatUntil = opinion, now+opinionRepeatedFor
 	}
@@ -55,15 +56,21 @@ func (n *Node) noteSilentMembers(alive []meta) {
 	}
 }
 
-// resourceUse describes the use of this node's resources. Node.mu is held.
-func (n *Node) resourceUse() aside.Load {
+// resourceUse describes the use of this node's resources. If it blames nobody, any member may be the ill one. Node.mu is held.
+func (n *Node) resourceUse(blames aside.Blame) aside.Load {
 	l := aside.Load{IsShedding: n.requests.overload.lacksCPU(), Copies: n.cfg.backups() + 1, IsOneAside: n.illness.aside != ""}
 	if use := n.core.MemoryUse(); use.LimitBytes > 0 {
 		l.MemoryShare = float64(use.UsedBytes()-use.EvictableBytes) / float64(use.LimitBytes)
 	}
 	for _, m := range n.members.alive {
-		l.Members += oneIf(!m.Draining)
+		l.Remaining += oneIf(!m.Draining && aside.BlameOf(m.Name) != blames)
 	}
+	l.Remaining -= oneIf(blames == 0)
+	held := 0
+	for slot := range uint32(n.cfg.Slots) {
+		held += oneIf(n.core.Role(slot) != replica.Absent)
+	}
+	l.SlotShare = float64(held) / float64(n.cfg.Slots)
 	return l
 }
 
@@ -119,11 +126,10 @@ func (n *Node) isAside() bool { return n.illness.aside == n.self.Name }
 // time out on the links of a member that is set aside, so it would otherwise vanish and return every second, and never stay for long enough
 // to connect. That member itself waits only for those that it hears, because it must notice at once that it is needed. Node.mu is held.
 func (n *Node) mayOnlyBeLate(now replica.Instant, m meta, since time.Duration) bool {
-	isHeard := n.core.Silence(now, m.boot) < 2*n.cfg.Lease
 	if m.name == n.illness.aside {
-		return isHeard || now.Mono-since < refuteLeases*n.cfg.Lease
+		return now.Mono-since < refuteLeases*n.cfg.Lease
 	}
-	return isHeard && n.isAside()
+	return n.isAside() && n.core.Silence(now, m.boot) < 2*n.cfg.Lease
 }
 
 // isSilent reports whether the core's messages are dropped, so that the other members take over. Node.mu is held.

@@ -85,6 +85,32 @@ func TestSlowMemberIsSetAsideUntilItIsWell(t *testing.T) {
 	})
 }
 
+// Among seven nodes, most exchange no heartbeats with a member that has no slots.
+func TestOutagesOfAMemberWithoutSlotsCount(t *testing.T) {
+	testenv.Slow(t)
+	runCluster(t, 7, nil, func(c *cluster) {
+		c.wait(10 * time.Second)
+		c.makeFirstSlow(true)
+		c.setFirstRoundTrip(time.Millisecond)
+		for i := range 3 {
+			time.Sleep(40 * time.Second)
+			if !c.firstAsSeenBy(1).SetAside {
+				c.t.Fatalf("n1 is back 40 s after %d outages", i)
+			}
+			c.net.Isolate(host(1))
+			time.Sleep(2500 * time.Millisecond)
+			c.net.Heal()
+		}
+		c.kill(0)
+		time.Sleep(10 * time.Second)
+		for _, m := range c.nodes[1:] {
+			if s := m.node.Status(); len(s.Missing) != 1 {
+				c.t.Errorf("%s does not miss n1", s.Node)
+			}
+		}
+	})
+}
+
 func TestSlowMemberStays(t *testing.T) {
 	testenv.Slow(t)
 	for _, test := range []struct {

@@ -119,13 +119,15 @@ func TestCapacityOfMemory(t *testing.T) {
 		load aside.Load
 		want bool
 	}{
-		{aside.Load{MemoryShare: 0.55, Members: 3, Copies: 2}, false},
-		{aside.Load{MemoryShare: 0.6, Members: 3, Copies: 2}, true},
-		{aside.Load{MemoryShare: 0.8, Members: 3, Copies: 3}, false},
-		{aside.Load{MemoryShare: 0.75, Members: 10, Copies: 2}, false},
-		{aside.Load{MemoryShare: 0.85, Members: 10, Copies: 2}, true},
-		{aside.Load{MemoryShare: 0.89, Members: 2, Copies: 2, IsOneAside: true}, false},
-		{aside.Load{MemoryShare: 0.9, Members: 2, Copies: 2, IsOneAside: true}, true},
+		{aside.Load{MemoryShare: 0.55, SlotShare: 0.67, Remaining: 2, Copies: 2}, false},
+		{aside.Load{MemoryShare: 0.6, SlotShare: 0.67, Remaining: 2, Copies: 2}, true},
+		{aside.Load{MemoryShare: 0.8, SlotShare: 1, Remaining: 2, Copies: 2}, false}, // A failover has moved the copies already.
+		{aside.Load{MemoryShare: 0.8, SlotShare: 1, Remaining: 2, Copies: 3}, false},
+		{aside.Load{MemoryShare: 0.75, SlotShare: 0.2, Remaining: 9, Copies: 2}, false},
+		{aside.Load{MemoryShare: 0.85, SlotShare: 0.2, Remaining: 9, Copies: 2}, true},
+		{aside.Load{MemoryShare: 0.01, Remaining: 2, Copies: 2}, false},
+		{aside.Load{MemoryShare: 0.89, IsOneAside: true}, false},
+		{aside.Load{MemoryShare: 0.9, IsOneAside: true}, true},
 	} {
 		if got := new(aside.Capacity).IsReached(time.Hour, test.load); got != test.want {
 			t.Errorf("%+v: got %t, want %t", test.load, got, test.want)

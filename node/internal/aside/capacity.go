@@ -18,7 +18,8 @@ const (
 type Load struct {
 	IsShedding  bool    // IsShedding means that the node refuses requests for lack of CPU time.
 	MemoryShare float64 // MemoryShare is the part of the memory limit that is in use, and cannot be left to a disk.
-	Members     int     // Members counts the members that have slots now. One that is set aside has none.
+	SlotShare   float64 // SlotShare is the part of all slots that the node holds. It may include those of a member that has just failed.
+	Remaining   int     // Remaining counts the members that would have slots without the ill one.
 	Copies      int     // Copies is how many copies each slot should have.
 	IsOneAside  bool
 }
@@ -37,14 +38,13 @@ func (c *Capacity) IsReached(now time.Duration, l Load) bool {
 }
 
 func (l Load) lacksMemory() bool {
-	if l.IsOneAside || l.Members < 2 {
+	if l.IsOneAside {
 		return l.MemoryShare >= fullFrom
 	}
-	growth := l.slotShare(l.Members-1) / l.slotShare(l.Members)
+	growth := 1.0
+	if l.SlotShare > 0 && l.Remaining > 0 {
+		plannedShare := float64(min(l.Copies, l.Remaining)) / float64(l.Remaining)
+		growth = max(plannedShare/l.SlotShare, 1)
+	}
 	return l.MemoryShare*growth > plannedMax
-}
-
-// slotShare returns the part of all slots of which each of so many members has a copy.
-func (l Load) slotShare(members int) float64 {
-	return float64(min(l.Copies, members)) / float64(members)
 }
