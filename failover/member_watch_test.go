@@ -156,3 +156,20 @@ func TestEarlierMembersStayWatched(t *testing.T) {
 		}
 	})
 }
+
+// A member's heartbeat comes just too early for n1 to add its own to the reply, and the next one after a whole idle interval. n1's heartbeat
+// is then 250 ms after its last, and the answer takes a moment more. That is no reason for an alert.
+func TestPiggybackedHeartbeatIsNotOverdue(t *testing.T) {
+	w := formed(t, worldConfig{seed: 1, nodes: 2, slots: 4, backups: 1, expect: 2})
+	n, other := w.nodes["n1"], w.nodes["n2"].self.Boot
+	after := func(d time.Duration) replica.Instant { return n.instant(w.now + d) }
+	var fx replica.Effects
+	n.core.Receive(after(0), other, &replica.HeartbeatReply{Sent: after(0).Mono, Wall: after(0).Wall}, &fx)
+	n.core.Receive(after(249*time.Millisecond), other, &replica.Heartbeat{}, &fx)
+	if !n.core.HearsAll(after(252 * time.Millisecond)) {
+		t.Error("the member is overdue while its answer is in flight")
+	}
+	if n.core.HearsAll(after(270 * time.Millisecond)) {
+		t.Error("the member is not overdue 20 ms after the heartbeat")
+	}
+}
