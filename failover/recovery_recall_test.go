@@ -49,3 +49,35 @@ func TestDrainWaitsForTheDisk(t *testing.T) {
 	w.leaveAndWait("n1")
 	w.wantStatus(id, replica.StatusOK)
 }
+
+// A restarted backup leaves its disk unread, because the primary runs. A candidate's question then brings a later claim whose replicas have
+// all failed. The disk may have a logout that the former primary has discarded, so it must be read before another copy is revived.
+func TestSpareCopyIsReadBeforeASlotIsRevived(t *testing.T) {
+	w := formed(t, worldConfig{seed: 1, nodes: 3, slots: 16, backups: 1, expect: 3, settle: time.Minute, stores: true})
+	id, backup, third := w.leading("n1")
+	slot, former := replica.SlotOf(id, w.cfg.slots), w.nodes[backup].self.Boot
+	w.commitAndWait(id, creates)
+	w.run(unsavedFor)
+	w.hooks.drop = func(_, _ *simNode, m replica.Message) bool {
+		_, isSnapshot := m.(*replica.Snapshot)
+		return isSnapshot
+	}
+	w.kill(backup, time.Millisecond)
+	w.restart(backup)
+	w.run(3 * time.Second)
+	n := w.nodes[backup]
+	if n.core.Unread(slot) || n.core.Copies(slot) {
+		w.fail("%s has not left its copy on the disk:\n%s", backup, w.describe(slot))
+	}
+
+	later := n.core.Claim(slot)
+	later.Epoch, later.Primary, later.Backups = later.Epoch+100, former, nil
+	ask := &replica.Ask{Round: 1, Slots: []replica.AskedSlot{{Slot: slot, Known: later}}}
+	var fx replica.Effects
+	n.core.Receive(n.instant(w.now+2*time.Millisecond), w.nodes["n1"].self.Boot, &replica.Claims{Claims: []replica.Claim{later}}, &fx)
+	n.core.Receive(n.instant(w.now+2*time.Millisecond), w.nodes[third].self.Boot, ask, &fx)
+	answer := fx.Send[len(fx.Send)-1].Msg.(*replica.Answer)
+	if got := answer.Slots[0].Verdict; got != replica.Busy {
+		t.Errorf("got the verdict %v, want busy", got)
+	}
+}
