@@ -27,11 +27,15 @@ func (c *cluster) firstAsSeenBy(i int) node.MemberStatus {
 	return members[0]
 }
 
-// makeFirstSlow makes n1 slow for ten seconds, and fails unless it is then set aside and empty, or is not set aside, as wanted.
+// makeFirstSlow makes n1 slow, and waits up to eight seconds until it is set aside. Two seconds later it must have no slots, or must not be
+// set aside, as wanted.
 func (c *cluster) makeFirstSlow(wantAside bool) {
 	c.t.Helper()
-	c.setFirstRoundTrip(300 * time.Millisecond)
-	time.Sleep(10 * time.Second)
+	c.setFirstRoundTrip(210 * time.Millisecond) // A longer one may cause an ordinary failover by chance.
+	for end := time.Now().Add(8 * time.Second); time.Now().Before(end) && !c.firstAsSeenBy(1).SetAside; {
+		time.Sleep(100 * time.Millisecond)
+	}
+	time.Sleep(2 * time.Second)
 	if m := c.firstAsSeenBy(1); m.SetAside != wantAside || wantAside && m.Primary+m.Backup > 0 || m.Draining {
 		c.t.Fatalf("n1 is %+v, want it set aside: %t", m, wantAside)
 	}
@@ -64,6 +68,7 @@ func TestSlowMemberIsSetAsideUntilItIsWell(t *testing.T) {
 		defer cl.Close()
 		ids := write(t, cl, 200)
 		c.makeFirstSlow(true)
+		time.Sleep(2 * time.Second)
 		if s := c.nodes[0].node.Status(); s.Ready || s.Held != (node.HeldStatus{}) || !slices.Contains(s.WarningIDs, "member-aside") {
 			t.Errorf("n1 is ready: %t, holds %+v, and warns of %v", s.Ready, s.Held, s.WarningIDs)
 		}

@@ -71,22 +71,20 @@ func TestRumourRemovesNoMemberThatAnswers(t *testing.T) {
 // A node that was cut off has failed many probes. If its health score stayed high, it would notice the next crash several times later.
 func TestGossipRecoversFromFailedProbes(t *testing.T) {
 	testenv.Slow(t)
-	runCluster(t, 3, nil, func(c *cluster) {
+	runCluster(t, 5, nil, func(c *cluster) {
 		c.wait(10 * time.Second)
 		n := c.nodes[0].node
-		c.net.Isolate(host(1))
-		time.Sleep(3 * time.Second)
-		if n.GossipHealthScore() == 0 {
-			t.Fatal("the outage has not raised the health score")
-		}
-		c.net.Heal()
-		time.Sleep(20 * time.Second)
-		c.net.Isolate(host(1))
-		time.Sleep(600 * time.Millisecond)
-		c.net.Heal()
-		time.Sleep(20 * time.Second)
-		if got := n.GossipHealthScore(); got != 0 {
-			t.Errorf("the health score is %d, want 0", got)
+		for range 4 { // The gossip after an outage causes a varying number of probes, which may suffice by chance.
+			c.net.Isolate(host(1))
+			time.Sleep(10 * time.Second)
+			if n.GossipHealthScore() == 0 {
+				c.t.Fatal("the outage has not raised the health score")
+			}
+			c.net.Heal()
+			time.Sleep(8 * time.Second)
+			if got := n.GossipHealthScore(); got != 0 {
+				c.t.Errorf("the health score is %d, want 0", got)
+			}
 		}
 	})
 }
