@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -130,6 +131,13 @@ func (c *cluster) otherStatuses() (all []node.Status) {
 		}
 	}
 	return all
+}
+
+// illWarnsOfLoss reports whether n1 runs, and its own status says that its packets are lost.
+func (c *cluster) illWarnsOfLoss() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.nodes[0] != nil && slices.Contains(c.nodes[0].Status().WarningIDs, "packets-lost")
 }
 
 // removals returns from how many slots the healthy nodes have removed a healthy node, and from how many they have removed n1.

@@ -31,6 +31,8 @@ type score struct {
 
 	// These are the times from which the statuses showed it until the end of the illness, or zero if they did not show it then.
 	asideFrom, namedFrom time.Duration
+	// illWarnsOfLoss means that n1 itself warned of lost packets at the end of the illness.
+	illWarnsOfLoss bool
 
 	heldBefore, held int               // These count the copies on n1, before the illness and at its end.
 	everAside        map[string]bool   // everAside has the members that some status showed as set aside.
@@ -54,6 +56,7 @@ func measure(t *testing.T, of cell, log *journal) score {
 		s.noteStatuses(time.Since(began), c.otherStatuses())
 	}
 	sickness.Wait()
+	s.illWarnsOfLoss = c.illWarnsOfLoss()
 
 	site.log.Info("the illness ends")
 	c.mend()

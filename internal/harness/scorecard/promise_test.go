@@ -27,6 +27,18 @@ func asIfDead(t *testing.T, s score) {
 	}
 }
 
+// noticedLate is the smaller promise for a member that loses many of its own packets, but whose repeated heartbeats mostly keep its leases.
+// It may keep its slots for long, and only it can measure that loss.
+func noticedLate(t *testing.T, s score) {
+	harmsNobody(t, s)
+	if s.failed*50 > s.requests {
+		t.Errorf("%d of %d requests failed, which is over 2 %%", s.failed, s.requests)
+	}
+	if s.namedFrom == 0 && !s.illWarnsOfLoss {
+		t.Error("neither n1 nor the others warn of its loss")
+	}
+}
+
 // keepsSlots is the promise for a member that is distant, but whose leases hold.
 func keepsSlots(t *testing.T, s score) {
 	harmsNobody(t, s)

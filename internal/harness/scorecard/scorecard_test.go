@@ -40,8 +40,9 @@ func otherCells() (all []cell) {
 		}
 	}
 	for _, nodes := range []int{3, 5} {
-		add(setup{nodes: nodes}, asIfDead, crashing(100, 3000), slow(300), slow(500), lossy(45, 45), lossy(60, 0), deaf,
+		add(setup{nodes: nodes}, asIfDead, crashing(100, 3000), slow(300), slow(500), lossy(45, 45), lossy(80, 0), deaf,
 			flapping(700, 1500), flapping(2000, 5000), flapping(4000, 5000), crashing(1000, 3000))
+		add(setup{nodes: nodes}, noticedLate, lossy(60, 0))
 	}
 	add(setup{nodes: 5}, asIfDead, dead, flapping(400, 1000), slow(300).thenSecondDies())
 	add(setup{nodes: 8}, asIfDead, slow(300), flapping(700, 1500))
