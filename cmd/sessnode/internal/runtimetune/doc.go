@@ -1,2 +1,2 @@
-// Package runtimetune adjusts GOMAXPROCS and GOGC to the load of a node.
+// Package runtimetune adjusts GOMAXPROCS and GOGC to the load of a node or proxy.
 package runtimetune

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// When serve changes GOMAXPROCS.
+// These constants say when GOMAXPROCS changes.
 const (
 	procsMoreAbove = 0.75 // double it above this utilization
 	// procsLessBelow: lower it by one if one CPU fewer would have had a lower utilization at procsLowSamples samples in

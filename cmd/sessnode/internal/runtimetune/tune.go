@@ -2,6 +2,7 @@ package runtimetune
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
@@ -25,12 +26,18 @@ type tuner interface {
 // Start adjusts GOMAXPROCS and GOGC until stop is called, each unless the environment sets it. memoryBytes is the memory
 // limit of sessions; 0 means none.
 func Start(memoryBytes int) (stop func()) {
-	var tuners []tuner
-	for _, t := range []tuner{newProcsTuner(), newCollectorTuner(memoryBytes)} {
-		if t != nil {
-			tuners = append(tuners, t)
-		}
-	}
+	return start(newProcsTuner(), newCollectorTuner(memoryBytes))
+}
+
+// StartProcs is Start for a process that stores no sessions. It leaves GOGC alone, because Start spends CPU time to keep a large heap
+// close to the size of its sessions.
+func StartProcs() (stop func()) {
+	return start(newProcsTuner())
+}
+
+// start runs the tuners that are not nil.
+func start(tuners ...tuner) (stop func()) {
+	tuners = slices.DeleteFunc(tuners, func(t tuner) bool { return t == nil })
 	stopTuning := background.Go(context.Background(), func(ctx context.Context) {
 		for next := tuneEvery; len(tuners) > 0 && sleep.For(ctx, next); {
 			next = tuneEvery
