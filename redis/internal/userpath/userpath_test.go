@@ -60,6 +60,12 @@ func examples() []example {
 		{djangoSession, "_auth_user_id", "42"},
 		{phpTwice, "login_web_59ba", "9"},
 		{`s:7:"{"u":3}";`, "u", "3"},
+		{`O:1:"U":1:{s:2:"id";i:7;}`, "id", "7"},
+		{`O:1:"U":1:{s:1:"a";s:9:"|N;u|i:1;";}`, "u", ""},
+		{`a|O:1:"U":1:{s:2:"id";i:7;}u|r:1;`, "u.id", "7"},
+		{`u|r:1;`, "u.id", ""},
+		{`u|r:9;`, "u.id", ""},
+		{`c|C:1:"C":4:{i:5;}a|i:1;b|i:2;u|R:3;`, "u", ""}, // Only the class knows that the reference means a, and not b.
 		{`a:b|i:1;`, "a:b", "1"},
 		{`u|s:99999999999999999999:"ann";`, "u", ""},
 		{`u|s:2:"ann";`, "u", ""},
