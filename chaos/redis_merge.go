@@ -41,6 +41,8 @@ func nextForMerge(t *redisTurn) string {
 	default:
 		t.entries[name] = t.value()
 	}
+	t.entries["kept"] = "1" // An empty session would get no stamp.
+
 	text, _ := json.Marshal(t.entries) // A map of strings can always be encoded.
 	return fmt.Sprintf("SET %s %s EX %s", key, text, redisTTL)
 }

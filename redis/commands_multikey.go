@@ -123,8 +123,9 @@ func (r *request) setPairs(ctx context.Context) error {
 	set := func(pair [][]byte) error {
 		fields := datatype.TextIfStamped(pair[1])
 		err := r.do(ctx, pair[0], &keyspace.Step{By: &r.Caller, Access: datatype.Writes, Partial: true, Fields: fields, Apply: func(v *datatype.Value) {
-			v.Save(pair[1])
-			v.Persist()
+			if keepsTTL := v.Save(pair[1]); !keepsTTL {
+				v.Persist()
+			}
 		}})
 		if err == nil {
 			done.Add(1)

@@ -223,8 +223,8 @@ func connectTo(t *testing.T, server *Server) *testClient {
 
 func TestUserAndLimitFollowTheMergedValue(t *testing.T) {
 	c, _ := mergingServer(t, "merge=*,limit:1:refuse=*")
-	c.do("SET", mergedKey, `{}`)
-	c.do("SET", otherKey, `{}`)
+	c.do("SET", mergedKey, `{"passport":{}}`)
+	c.do("SET", otherKey, `{"passport":{}}`)
 	anonymous := c.readSession("GET", mergedKey)
 	c.do("SET", mergedKey, c.readSession("GET", mergedKey).with("passport", map[string]string{"user": "ann"}))
 	c.do("SET", mergedKey, anonymous.with("cart", 1))

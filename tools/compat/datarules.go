@@ -22,7 +22,8 @@ const (
 // cappedTTL is how long after its login a key expires under rulesFlags: the maximum age, and five minutes for requests in flight.
 const cappedTTL = time.Hour + 5*time.Minute
 
-const anonymous = `{"cookie":{}}`
+// anonymous is a session without a user. It has an entry of the application, because it would otherwise get no stamp.
+const anonymous = `{"cookie":{},"visits":1}`
 
 // shoppers are visitors whose sessions one version stores under rulesFlags, and another continues.
 type shoppers struct {

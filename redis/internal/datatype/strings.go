@@ -104,9 +104,10 @@ func (c *Call) set(v *Value, text []byte, o setOptions) error {
 	if refused {
 		return nil
 	}
-	v.Save(text)
+	keepsTTL := v.Save(text)
 	switch {
 	case !v.Exists():
+	case keepsTTL && v.changesTTL(deadline, how):
 	case how != ExpiryKept:
 		v.expire(deadline, how)
 	case o.ttl != "keepttl":
