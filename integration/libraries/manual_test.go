@@ -22,9 +22,9 @@ const (
 // The generated tables begin with these lines.
 const (
 	resultsHeader = "| Setup | Name | On Redis | On sessnode | Maximum age | What the application must add |\n|---|---|---|---|---|---|\n"
-	mergingHeader = "| Setup | Name | Rules to merge `cart` | Changes kept on Redis | Changes kept with merging | Races lost on Redis | " +
+	mergingHeader = "| Setup | Name | Rules to merge `theme` | Changes kept on Redis | Changes kept with merging | Races lost on Redis | " +
 		"Races lost with merging |\n|---|---|---|---|---|---|---|\n"
-	manualHeader = "| Name | Default prefix | Where to change it | Path of the user | Logout | Maximum age | Rules to merge `cart` | Note |\n" +
+	manualHeader = "| Name | Default prefix | Where to change it | Path of the user | Logout | Maximum age | Rules to merge `theme` | Note |\n" +
 		"|---|---|---|---|---|---|---|---|\n"
 )
 
@@ -91,7 +91,7 @@ func mergingApplications() []*application {
 func checkManualOfMerging(t *testing.T, a *application, onRedis, merging *mergeResults) {
 	t.Helper()
 	lost := func(r *mergeResults) string { return cmp.Or(strings.Join(r.lost, ", "), "none") }
-	row := tableRow(a.title, code(a.library), code(a.withUserRule("merge:cart")),
+	row := tableRow(a.title, code(a.library), code(a.withUserRule("merge:theme")),
 		strconv.Itoa(onRedis.kept), strconv.Itoa(merging.kept), lost(onRedis), lost(merging))
 	checkTable(t, resultsPage, mergingHeader, func(rows []string) []string { return withResult(t, mergingApplications(), rows, a, row) })
 }
