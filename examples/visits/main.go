@@ -23,7 +23,7 @@ func count(w http.ResponseWriter, r *http.Request) {
 	s := client.FromContext(r.Context())
 	n, err := client.Get[int](s, "visits")
 	if err != nil || client.Set(s, "visits", n+1) != nil {
-		return // the middleware answers: 503 if no node can be reached
+		return // The middleware answers, with status 503 if no node can be reached.
 	}
-	fmt.Fprintf(w, "visit %d\n", n+1) // leaves when the backups have the new count
+	fmt.Fprintf(w, "visit %d\n", n+1) // The response leaves when the backups have the new count.
 }

@@ -58,7 +58,7 @@ func newProject(t *testing.T, file string) *project {
 }
 
 // builtByMake has the commands whose results `make start-pages-test` has put into bin.
-var builtByMake = []string{"go install ./cmd/sessnode", "make -s build", "make java"}
+var builtByMake = []string{"go install ./cmd/sessnode", "make java"}
 
 // startNode runs the block that begins every page, with further rules for the node.
 func (p *project) startNode(rules ...string) {

@@ -1,16 +1,16 @@
 package startpages_test
 
 import (
+	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestTranscriptOfTheREADME types the commands of the README's transcript, and expects exactly the output that it shows.
+// TestTranscriptOfTheREADME gives the README's transcript to a shell as one block, and expects exactly the output that it shows.
 func TestTranscriptOfTheREADME(t *testing.T) {
 	if *bin == "" {
 		t.Skip("run make start-pages-test")
@@ -22,28 +22,26 @@ func TestTranscriptOfTheREADME(t *testing.T) {
 	p.run(`(cd "$CHECKOUT" && git ls-files examples | tar -c -T -) | tar -x`) // As in a fresh clone, no npm package is installed.
 	must(t, os.Symlink(*bin, filepath.Join(p.dir, "bin")))
 	p.env = append(p.env, "PORT="+p.webPort, "REDIS_URL=redis://"+p.redisAddr)
-	var got, want []string
-	for _, line := range lines(p.take("sessnode", "console")) {
-		command, isCommand := strings.CutPrefix(line, "$ ")
-		switch {
-		case line == "" || strings.HasPrefix(line, "#"):
-			continue
-		case !isCommand:
-		case slices.Contains(builtByMake, command):
-			got = append(got, line)
-		case strings.HasPrefix(command, "bin/sessnode serve"):
-			p.serveNode(strings.TrimSuffix(command, "&"))
-			got = append(got, line)
-		case strings.HasSuffix(command, "&"):
-			p.serve(strings.TrimSuffix(command, "&"))
-			got = append(got, line)
-		default:
-			output := strings.FieldsFunc(p.run(command), func(r rune) bool { return r == '\n' })
-			got = slices.Concat(got, []string{line}, output)
-		}
-		want = append(want, line)
+	p.env = append(p.env, "SESSNODE_BIND="+p.nodeAddr, "SESSNODE_STATE_DIR="+t.TempDir())
+	p.write("Makefile", "build:\n") // `make start-pages-test` has built the binary.
+
+	const heading = "With your Redis session library"
+	p.write("pasted", p.take(heading, "sh"))
+	got := p.run("MAKEFLAGS= MAKELEVEL= timeout 5m bash <pasted >printed 2>complaints; cat printed")
+	if diff := cmp.Diff(p.take(heading, "text"), got); diff != "" {
+		t.Errorf("-README +terminal:\n%s\n%s", diff, read(t, p.dir, "complaints"))
 	}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("-README +terminal:\n%s", diff)
+	for _, addr := range []string{p.nodeAddr, p.redisAddr, p.webAddr} {
+		if conn, err := net.Dial("tcp", addr); err == nil {
+			conn.Close()
+			t.Errorf("something still listens at %s", addr)
+		}
+	}
+}
+
+func TestHandlerOfTheREADMEIsThatOfTheExample(t *testing.T) {
+	handler := newProject(t, filepath.Join(checkout, "README.md")).take("sessnode", "go")
+	if !strings.Contains(read(t, checkout, "examples/visits/main.go"), handler) {
+		t.Errorf("examples/visits/main.go does not have this handler:\n%s", handler)
 	}
 }

@@ -27,10 +27,10 @@ app.post('/login', (req, res, next) => req.login(req.body.user, next), (req, res
 });
 app.post('/logout', (req, res, next) => req.logout(next), (req, res) => res.sendStatus(204));
 
-app.get('/', loggedIn, (req, res) => show(res, [JSON.stringify({ user: req.user, cart: req.session.cart, theme: req.session.theme })]));
+app.get('/', loggedIn, (req, res) => show(res, [JSON.stringify({ user: req.user, draft: req.session.draft, theme: req.session.theme })]));
 app.post('/set', loggedIn, async (req, res, next) => {
   await setTimeout(1000); // This stands for the page's own work.
-  req.session.cart = req.body.cart ?? req.session.cart;
+  req.session.draft = req.body.draft ?? req.session.draft;
   req.session.theme = req.body.theme ?? req.session.theme;
   save(req, res, next);
 });
