@@ -149,7 +149,7 @@ func (l *Link) watch(ctx context.Context, c *Conn) *Conn {
 		<-ctx.Done()
 	}
 	stuck := func() bool { return c.unacknowledgedFor() >= l.conf.ReplaceAfter+4*c.Stats().RoundTripMin }
-	for ; ctx.Err() == nil; sleep.For(ctx, l.conf.ReplaceAfter/4) {
+	for ; ctx.Err() == nil; sleep.For(ctx, untilNextMultiple(l.conf.ReplaceAfter/4)) {
 		if !stuck() {
 			continue
 		}
@@ -163,6 +163,12 @@ func (l *Link) watch(ctx context.Context, c *Conn) *Conn {
 		closeSpare(next)
 	}
 	return nil
+}
+
+// untilNextMultiple returns the time until the clock shows a multiple of interval. Links that sleep so long wake their process only once.
+func untilNextMultiple(interval time.Duration) time.Duration {
+	now := time.Now()
+	return interval - now.Sub(now.Truncate(interval))
 }
 
 // greet calls OnUp with a context that also ends with the connection.
