@@ -43,6 +43,7 @@ type call struct {
 	token    uint64     // token is zero while the call is free.
 	slot     uint32
 	attempts []attempt
+	hasReply bool // hasReply means that some node has replied, which may be the backup of the one that was asked.
 	callEvents
 }
 
@@ -92,18 +93,31 @@ func (c *call) send(conn *wire.Conn) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.attempts) == attemptsMax {
+		c.stopAwaiting(c.attempts[0])
 		c.attempts = append(c.attempts[:0], c.attempts[1:]...)
 	}
-	c.attempts = append(c.attempts, attempt{conn, true})
 	lane := smallLane
 	if _, command := c.message.(*replica.AdminRequest); command {
 		lane = largeLane // the reply uses the same lane, and may be long
 	}
+	conn.AwaitReplies(1)
 	_, err := conn.SendBySize(lane, largeLane, c) // queues without blocking
 	if err != nil {
-		c.attempts = c.attempts[:len(c.attempts)-1]
+		conn.AwaitReplies(-1)
+		return err
 	}
-	return err
+	c.attempts = append(c.attempts, attempt{conn, true})
+	return nil
+}
+
+// stopAwaiting tells an attempt's connection that the call has no more use for it. Unless a reply has proved that the attempt arrived, the
+// connection still finds out whether its node is silent. Called with mu held.
+func (c *call) stopAwaiting(a attempt) {
+	hasCausedReply := c.hasReply && len(c.attempts) == 1
+	if a.open && !hasCausedReply {
+		a.conn.Probe()
+	}
+	a.conn.AwaitReplies(-1)
 }
 
 // asked reports whether conn may still deliver a reply. If conn is nil, it reports whether any reply is outstanding, which includes one
@@ -144,6 +158,7 @@ func (c *call) deliver(token uint64, conn *wire.Conn, a peerReply) {
 	if !asked && !a.direct {
 		return
 	}
+	c.hasReply = true
 	c.replies = append(c.replies, a)
 	c.signal()
 }

@@ -70,6 +70,10 @@ func (t *calls) end(c *call) {
 
 	c.mu.Lock()
 	index := uint32(c.token & (1<<callIndexBits - 1))
+	for _, a := range c.attempts {
+		c.stopAwaiting(a)
+	}
+	c.hasReply = false
 	clear(c.attempts)
 	clear(c.replies)
 	c.token, c.attempts, c.callEvents = 0, c.attempts[:0], callEvents{replies: c.replies[:0]}

@@ -56,5 +56,6 @@ func (n *Node) replyDirectly(r *replica.DirectReply) {
 	}
 	if c := n.connToRequester(r.To.ID); c != nil {
 		_ = n.queueBySize(c, reply) // a requester that misses the reply retries
+		c.Probe()                   // The requester waits on its connection to the primary, so it would not notice a loss on this one.
 	}
 }

@@ -51,6 +51,22 @@ func (c *Conn) noteWrite() {
 	}
 }
 
+// AwaitReplies adds delta to the number of requests whose replies a client awaits. Add 1 before sending a request, and -1 when it has ended.
+// From the first call on, frames outside lane 0 are followed by a ping only while that number is positive. Over QUIC it does nothing.
+func (c *Conn) AwaitReplies(delta int) {
+	if c.tcp != nil {
+		c.tcp.pings.await(delta)
+	}
+}
+
+// Probe makes the connection check that its last frames arrive, although nobody awaits a reply on it. A client calls it when it gives a
+// request up, and a node when it sends a frame outside lane 0 that answers no request of this connection. Over QUIC it does nothing.
+func (c *Conn) Probe() {
+	if c.tcp != nil {
+		c.tcp.pings.probe(time.Now())
+	}
+}
+
 // unacknowledgedFor returns for how long a write has waited for any acknowledgement of the peer.
 func (c *Conn) unacknowledgedFor() time.Duration {
 	if c.tcp != nil {

@@ -85,6 +85,7 @@ func (e *Endpoint) serveTCP(ctx context.Context, done func(), accepted net.Conn,
 		return
 	}
 	t := newTCPConn(socket, secure)
+	t.pings.isNode = true
 	if err := during(ctx, socket, func() error { return e.admitTCP(t, peer) }); err != nil {
 		level := slog.LevelDebug
 		if errors.Is(err, ErrProtocol) || errors.Is(err, ErrRole) {

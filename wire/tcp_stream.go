@@ -69,7 +69,7 @@ func (s *tcpStream) Write(b []byte) (written int, err error) {
 			<-t.ctx.Done() // the reader finds the cause, which may be a reason that the peer has sent
 			continue
 		}
-		t.pings.sent(time.Now())
+		t.pings.sent(time.Now(), s.lane)
 		written += n
 	}
 	return written, nil
