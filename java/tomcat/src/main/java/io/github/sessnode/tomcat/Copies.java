@@ -3,14 +3,17 @@ package io.github.sessnode.tomcat;
 import io.github.sessnode.Attribute;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionVersion;
+import io.github.sessnode.SessnodeException;
 import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -101,6 +104,24 @@ final class Copies {
         }
         copy.loaded(version);
         return copy;
+    }
+
+    /**
+     * Brings copies up to date for a monitoring tool, and returns those whose sessions still exist. This extends no session. After a
+     * failure the remaining copies count as live, because each of them could take the whole timeout.
+     */
+    List<Session> refresh(List<Session> copies) {
+        Set<Session> live = new LinkedHashSet<>(copies);
+        try {
+            for (Session copy : copies) {
+                if (!((SessnodeSession) copy).outside.reload(false)) {
+                    live.remove(copy);
+                }
+            }
+        } catch (SessnodeException e) {
+            store.warnOnce("while the cluster does not answer, monitoring tools may show sessions that have ended", null);
+        }
+        return List.copyOf(live);
     }
 
     /** Reports whether a value of {@link StoredSession#CONTEXT} names this context. */

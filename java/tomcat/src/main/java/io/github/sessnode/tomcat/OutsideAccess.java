@@ -49,6 +49,13 @@ final class OutsideAccess {
         }
     }
 
+    /** Prepares the read of a time. A monitoring tool has just asked {@code isValid()}, and does not expect the session to end here. */
+    void beforeTimeRead() {
+        if (isKept() && Callers.usesFacade()) {
+            beforeRead();
+        }
+    }
+
     /** Tells that the caller has got a value, which it may change in place. */
     void handedOut() {
         if (!CurrentRequest.holds(session) && !isKept()) {

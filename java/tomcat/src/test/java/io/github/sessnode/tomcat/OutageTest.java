@@ -4,11 +4,13 @@ import static io.github.sessnode.tomcat.Server.A;
 import static io.github.sessnode.tomcat.Server.B;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.testing.Await;
 import io.github.sessnode.testing.TestCluster;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.catalina.core.StandardContext;
@@ -43,6 +45,7 @@ final class OutageTest {
             var load = visitor.start(A, (request, response) -> "ran");
             var create = site.visitor().start(A, Way.FLUSH.after(1));
             var skipped = visitor.send(visitor.request(A, "/static/a.jsp" + Site.query(Way.RETURN.after(1))));
+            var listed = CompletableFuture.supplyAsync(site.manager(A)::listSessionIds, Server.JOBS);
             site.deploy(B, context -> { }, settings); // a server starts during the outage
             var started = visitor.start(B, (request, response) -> "ran");
             assertEquals("our error page", load.join().body());
@@ -50,6 +53,7 @@ final class OutageTest {
                 assertEquals(503, request.join().statusCode());
             }
             assertEquals(cookie, visitor.cookie);
+            assertTrue(listed.join().contains(cookie));
             assertEquals(List.of(), create.join().headers().allValues("Set-Cookie"));
             assertEquals("no session needed", site.visitor().run(A, (request, response) -> "no session needed"));
 
