@@ -8,11 +8,15 @@ import static org.springframework.session.FindByIndexNameSessionRepository.PRINC
 import io.github.sessnode.Device;
 import io.github.sessnode.LoginRefusedException;
 import io.github.sessnode.UserLimit;
+import io.github.sessnode.internal.web.MissingUsers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.security.core.context.SecurityContextImpl;
 
 /** Limits, devices and blocks. */
@@ -81,6 +85,23 @@ class UsersTest {
         inFlight.setAttribute("SPRING_SECURITY_CONTEXT", new SecurityContextImpl());
         repository.save(inFlight);
         assertEquals(List.of(), repository.user(name).devices());
+    }
+
+    @Test
+    void limitThatNeverMeetsAUserCausesAWarning() {
+        try (Console console = new Console(); Server limited = Server.connected(new SpringApplicationBuilder(Shop.class), Console.WARNINGS,
+                "sessnode.application=unmet", "sessnode.user-limit=1")) {
+            Consumer<String> storeUserIn = attribute -> {
+                SessnodeSession session = limited.repository().createSession();
+                session.setAttribute(attribute, name);
+                limited.repository().save(session);
+            };
+            Collections.nCopies(MissingUsers.SESSIONS_MIN + 1, "user").forEach(storeUserIn);
+            assertEquals(1, console.count("sessnode.user-limit has had no effect"), console::toString);
+
+            Collections.nCopies(2, PRINCIPAL_NAME_INDEX_NAME).forEach(storeUserIn); // The warning names this remedy.
+            assertEquals(1, limited.client().sessionsOf(name).size());
+        }
     }
 
     private SessnodeSession logIn(String label, UserLimit limit) {
