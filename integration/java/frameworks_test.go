@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/harness/testsite"
 )
 
@@ -32,6 +33,7 @@ func TestFrameworks(t *testing.T) {
 			"org.springframework.security:spring-security-web", "org.springframework.security:spring-security-config"))
 		checkSeats(t, a, b)
 	})
+	t.Run("spring-user-attribute", checkUserAttribute)
 	t.Run("spring-boot", func(t *testing.T) {
 		war := buildWar(t, []string{"Seats", "SeatsBoot"}, "org.springframework.session:spring-session-core",
 			"org.springframework.boot:spring-boot-starter-websocket", "org.springframework.boot:spring-boot-starter-security")
@@ -102,6 +104,49 @@ func checkSeats(t *testing.T, a, b *server) {
 	awaitPage(t, a, strings.Repeat("[a, b]", len(ends)), func() string { return clerk.open(a, "released", nil) + clerk.open(b, "released", nil) })
 }
 
+// checkUserAttribute limits the sessions of an unchanged application, which has Spring Security in its own class loader.
+func checkUserAttribute(t *testing.T) {
+	war := buildWar(t, []string{"Accounts"}, "org.springframework.security:spring-security-web", "org.springframework.security:spring-security-config")
+	n := startNodes(t)
+	a, b := startWarWith(t, war, strings.Replace(managerLine(n), "/>", ` userAttribute="SPRING_SECURITY_CONTEXT" userLimit="1"/>`, 1))
+	logIn := func(at *server, name string) *user {
+		u := newUser(t)
+		u.open(at, "login", url.Values{"username": {name}, "password": {"pw"}})
+		u.find("^" + name + "$")
+		return u
+	}
+	wantSessions := func(after, name string, want int) {
+		t.Helper()
+		ids, err := client.Sessions(t.Context(), n.Control, "ROOT", name)
+		must(t, err)
+		if len(ids) != want {
+			t.Errorf("after %s: %s has %d sessions, want %d", after, name, len(ids), want)
+		}
+	}
+
+	laptop := logIn(a, "ann")
+	phone := logIn(b, "ann")
+	laptop.open(a, "who", nil)
+	laptop.find("^null$")
+
+	agent := logIn(a, "agent")
+	agent.open(b, "login/impersonate", url.Values{"username": {"ann"}})
+	agent.find("^ann$")
+	wantSessions("a switch of users", "agent", 1)
+	phone.open(a, "who", nil)
+	phone.find("^ann$")
+	phone.open(a, "logout", nil)
+	wantSessions("a logout", "ann", 0)
+
+	for token, want := range map[string]int{"nobody": 0, "anonymous": 0, "unchecked": 0, "renamed": 1} {
+		logIn(a, "bob").open(b, "who?become="+token, nil)
+		wantSessions("becoming "+token, "bob", 0)
+		wantSessions("becoming "+token, token, want)
+	}
+	logIn(a, "bob").open(b, "who?become=nameless", nil)
+	wantSessions("a token without a name", "bob", 1)
+}
+
 // checkSockets opens a WebSocket on each server. The end of the session must close both.
 func checkSockets(t *testing.T, a, b *server) {
 	for _, end := range []string{"logout", "expire"} {
@@ -162,7 +207,11 @@ func buildWar(t *testing.T, classes []string, libraries ...string) string {
 
 func startWar(t *testing.T, war string) (a, b *server) {
 	t.Helper()
-	line := managerLine(startNodes(t))
+	return startWarWith(t, war, managerLine(startNodes(t)))
+}
+
+func startWarWith(t *testing.T, war, line string) (a, b *server) {
+	t.Helper()
 	a, b = newTomcat(t, "10", line), newTomcat(t, "10", line)
 	for _, s := range []*server{a, b} {
 		must(t, os.CopyFS(filepath.Join(s.Dir, "webapps/ROOT"), os.DirFS(war)))

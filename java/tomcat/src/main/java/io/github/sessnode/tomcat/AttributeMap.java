@@ -49,6 +49,7 @@ final class AttributeMap extends AbstractMap<String, Object> implements Concurre
         unbindReplaced();
         warnIfOnceShared(name, readable(name)); // Listeners get the old value as an object.
         if (session.staysLocal(name, value)) {
+            store.userWarnings.notStored(name);
             return locals.setLocal(name, value);
         }
         return locals.setShared(CurrentRequest.holderOf(session), name, value);

@@ -10,6 +10,7 @@ final class LoginOrigin {
     private final Store store;
     private volatile StoredSession session; // This is null if the request came without a login.
     private volatile String user;
+    private volatile boolean isGivenUp;
 
     LoginOrigin(Store store) {
         this.store = store;
@@ -27,6 +28,18 @@ final class LoginOrigin {
     /** Returns the origin if it is a login of this user in this context, and otherwise null. */
     StoredSession sessionOf(Store owner, Principal principal) {
         return owner == store && Objects.equals(principal.getName(), user) ? session : null;
+    }
+
+    /** Reports whether the request came with this user in this session, and has not stored a logout or another user itself. */
+    boolean isKeptLogin(StoredSession candidate, String name) {
+        return candidate == session && name.equals(user) && !isGivenUp;
+    }
+
+    /** Tells that the request has removed or replaced the user of a session through userAttribute. */
+    void giveUp(StoredSession changed) {
+        if (changed == session) {
+            isGivenUp = true;
+        }
     }
 
     private void note(StoredSession candidate) {

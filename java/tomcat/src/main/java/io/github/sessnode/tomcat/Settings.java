@@ -22,7 +22,7 @@ import org.apache.catalina.Context;
 final class Settings {
     private static final List<String> NAMES = List.of("nodes", "keyFile", "key", "acceptKeyFile", "application", "contextName", "timeout",
             "durability", "skipPaths", "peekPaths", "lock", "lockWait", "maxCopies", "serialFilter", "unreadable", "principalClasses",
-            "principalAttributes", "userLimit", "userLimitRefuse", "logClasses", "lifetime");
+            "principalAttributes", "userAttribute", "userLimit", "userLimitRefuse", "logClasses", "lifetime");
 
     final String contextName;
     final Duration timeout;
@@ -37,6 +37,8 @@ final class Settings {
     final Unreadable unreadable;
     final Set<String> principalClasses;
     final Set<String> principalAttributes;
+    final String userAttribute; // null: none
+    final UserLimit userLimit;
 
     private final Map<String, String> values;
     private final Path base;
@@ -62,6 +64,8 @@ final class Settings {
         unreadable = Unreadable.parse(text("unreadable", "skip"));
         principalClasses = names("principalClasses");
         principalAttributes = names("principalAttributes");
+        userAttribute = text("userAttribute", null);
+        userLimit = userLimit();
     }
 
     /** Starts a client. */
@@ -71,7 +75,7 @@ final class Settings {
             throw new IllegalArgumentException("the attribute nodes is missing; write nodes=\"host1:7946,host2:7946\"");
         }
         List<String> levels = Arrays.stream(Durability.values()).map(level -> level.name().toLowerCase(Locale.ROOT)).toList();
-        SessnodeClient.Builder builder = SessnodeClient.builder().nodes(nodes).timeout(timeout).userLimit(userLimit())
+        SessnodeClient.Builder builder = SessnodeClient.builder().nodes(nodes).timeout(timeout).userLimit(userLimit)
                 .durability(Durability.values()[levels.indexOf(choice("durability", "all", levels))]);
         if (values.containsKey("key") && values.containsKey("keyFile")) {
             throw new IllegalArgumentException("both key and keyFile are set; remove one");

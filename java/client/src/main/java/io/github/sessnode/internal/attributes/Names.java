@@ -4,7 +4,7 @@ package io.github.sessnode.internal.attributes;
  * Maps the application's attribute names to stored names, one to one. Nodes reserve the prefix {@code sessnode:} and refuse the empty
  * name, so a name that is empty or has that prefix, after any number of {@code ~}, is stored with one more {@code ~} in front.
  */
-final class Names {
+public final class Names {
     private static final String RESERVED = "sessnode:";
 
     private Names() {
@@ -14,7 +14,8 @@ final class Names {
         return stored.startsWith(RESERVED);
     }
 
-    static String stored(String name) {
+    /** Returns the name under which the cluster has an attribute of the application. */
+    public static String stored(String name) {
         return needsEscape(name) ? "~" + name : name;
     }
 

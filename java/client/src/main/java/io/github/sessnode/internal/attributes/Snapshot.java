@@ -33,6 +33,13 @@ public final class Snapshot {
         return changes.stream().anyMatch(change -> !Names.isReserved(change.entry.name) && differs(change));
     }
 
+    /** Returns the objects of which the commit may store one as an attribute's value. */
+    public List<Object> objects(String name) {
+        String stored = Names.stored(name);
+        return changes.stream().filter(change -> change.entry.name.equals(stored) && change.held != null)
+                .map(change -> change.held.value).toList();
+    }
+
     /** Adds what the holder has to store of an attribute. The caller has the monitor of the attributes. */
     void collect(Entry entry) {
         int first = changes.size();

@@ -30,6 +30,15 @@ public final class Reflection {
         return invoke(target, method, types, arguments);
     }
 
+    /** Calls a method without parameters through a public type, which also works if the target's own class is not public. */
+    public static Object callAs(Object target, String typeName, String method) {
+        try {
+            return Class.forName(typeName, false, target.getClass().getClassLoader()).getMethod(method).invoke(target);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot call " + target.getClass().getName() + "." + method, e);
+        }
+    }
+
     static Object invoke(Object target, String method, Class<?>[] types, Object... arguments) {
         try {
             return target.getClass().getMethod(method, types).invoke(target, arguments);

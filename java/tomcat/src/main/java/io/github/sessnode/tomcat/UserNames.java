@@ -1,0 +1,69 @@
+package io.github.sessnode.tomcat;
+
+import io.github.sessnode.internal.web.Reflection;
+import java.security.Principal;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.UUID;
+
+/** Reads a user's name from a value of the application. Only the application's class loader has Spring Security, if any does. */
+final class UserNames {
+    /** The name in a value that says that nobody is logged in. */
+    static final String NOBODY = "";
+
+    private static final String CONTEXT = "org.springframework.security.core.context.SecurityContext";
+    private static final String AUTHENTICATION = "org.springframework.security.core.Authentication";
+    private static final String ANONYMOUS = "org.springframework.security.authentication.AnonymousAuthenticationToken";
+    private static final String SWITCH = "org.springframework.security.web.authentication.switchuser.SwitchUserGrantedAuthority";
+
+    private UserNames() {
+    }
+
+    /**
+     * Returns a name or {@link #NOBODY}. The {@code toString()} of an unknown class is no name, because it may change or show a password.
+     *
+     * @throws IllegalArgumentException if the value's class has no name that we can read
+     */
+    static String of(Object value) {
+        if (value == null) {
+            return NOBODY;
+        }
+        if (value instanceof CharSequence || value instanceof Number || value instanceof UUID) {
+            return value.toString();
+        }
+        if (value instanceof Principal principal) {
+            return Reflection.isA(value, AUTHENTICATION) ? ofAuthentication(principal) : of(principal.getName());
+        }
+        if (Reflection.isA(value, CONTEXT)) {
+            return of(Reflection.callAs(value, CONTEXT, "getAuthentication"));
+        }
+        throw nameless(value);
+    }
+
+    /** A session belongs to the person who has logged in, also while SwitchUserFilter lets that person act as somebody else. */
+    private static String ofAuthentication(Principal token) {
+        if (Reflection.callAs(token, AUTHENTICATION, "getAuthorities") instanceof Collection<?> authorities) {
+            for (Object authority : authorities) {
+                if (Reflection.isA(authority, SWITCH)) {
+                    return of(Reflection.callAs(authority, SWITCH, "getSource"));
+                }
+            }
+        }
+        boolean isAuthenticated = (Boolean) Reflection.callAs(token, AUTHENTICATION, "isAuthenticated");
+        if (!isAuthenticated || Reflection.isA(token, ANONYMOUS)) {
+            return NOBODY;
+        }
+        // Spring falls back on the principal's toString(). That of Object would make each login a user of its own.
+        String name = Objects.requireNonNullElse(token.getName(), NOBODY);
+        Object principal = Reflection.callAs(token, AUTHENTICATION, "getPrincipal");
+        if (principal != null && name.equals(principal.getClass().getName() + "@" + Integer.toHexString(principal.hashCode()))) {
+            throw nameless(principal);
+        }
+        return name;
+    }
+
+    private static IllegalArgumentException nameless(Object value) {
+        return new IllegalArgumentException("a " + value.getClass().getName()
+                + " has no name; let that class implement java.security.Principal, or name an attribute with a string or a number");
+    }
+}
