@@ -68,6 +68,9 @@ func (s *Server) showRules() (stop func()) {
 	for _, w := range s.conf.Rules.set.MergeWarnings() {
 		s.conf.Log.Warn("redis: a merge rule cannot work", "warning", w.Text)
 	}
+	for _, w := range s.conf.Rules.set.MergeNameWarnings() {
+		s.conf.Log.Warn("redis: a merge rule may name no entry", "warning", w.Text)
+	}
 	for _, w := range s.conf.Rules.set.MergeRisks() {
 		s.conf.Log.Warn("redis: a merge rule puts logins at risk", "warning", w.Text)
 	}

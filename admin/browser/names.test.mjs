@@ -46,7 +46,7 @@ const messages = {
     redis_rules: {
       other_keys: 40,
       libraries: [
-        { name: "express", matched: true, sessions: 1200, with_user: 700, rules: ["lifetime:12h", "merge:cart"] },
+        { name: "express", matched: true, sessions: 1200, with_user: 700, rules: ["lifetime:12h", "merge:theme"] },
         { name: "rails=<b>shop</b>", matched: false, sessions: 0, with_user: 0 },
       ],
       proxies: [
@@ -170,7 +170,7 @@ test("a logout that fails, or may have missed sessions, says so", async () => {
 
 test("only a library that has matched is called protected, and a proxy with other rules is marked", async () => {
   const cells = (table, row) => page.locator(`#${table} tbody tr`).nth(row).locator("th, td").allTextContents();
-  assert.deepEqual(await cells("libraries", 0), ["express", "protected", "1,200", "700", "lifetime:12h, merge:cart"]);
+  assert.deepEqual(await cells("libraries", 0), ["express", "protected", "1,200", "700", "lifetime:12h, merge:theme"]);
   assert.deepEqual(await cells("libraries", 1), ["rails=<b>shop</b>", "no session among 40 new keys", "0", "0", "–"]);
   assert.deepEqual(await cells("proxies", 1), ["–", "10.0.1.2", "<b>shop</b>", "–", "its own settings; they differ", "not reported"]);
 });

@@ -13,7 +13,7 @@ func (r *Set) MergeRisks() (all []warning.Warning) {
 			switch {
 			case keys.obstacle != "" || !mayOverlap(keys.pattern, keys.glob, rule.Pattern):
 			case rule.Kind == mergeKind && !r.isSuperseded(rule, keys):
-				all = append(all, warning.MergeMixesEntries.With(rule.String(), mergeAllKind+"="+rule.Pattern))
+				all = append(all, warning.MergeMixesEntries.With(rule.String()))
 			case rule.hasRest() && !r.knowsUser(rule, keys):
 				all = append(all, warning.MergeLacksUser.With(keys.use.Name, userRulePrefix+"PATH="+keys.use.Prefix+"*"))
 			}
