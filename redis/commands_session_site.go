@@ -24,6 +24,7 @@ func (o sessionOptions) userAndCurrent(ctx context.Context, r *request, keyOptio
 	if err != nil {
 		return u, current, err
 	}
+	r.conn.server.advisor.NoteUserCommand(r.App)
 	u = r.conn.server.keys.User(r.App, site, string(r.Args[0]))
 	if err = u.Validate(); err == nil && o.has(keyOption) {
 		current, err = r.conn.server.keys.FindCurrent(ctx, r.name(o[keyOption]))

@@ -89,11 +89,10 @@ func (s *Server) showRules() (stop func()) {
 		ReportRules(func() rulereport.Report) (stop func())
 	}); ok {
 		stops = append(stops, n.ReportRules(func() rulereport.Report {
-			libraries, otherKeys := s.advisor.Matches()
-			return rulereport.Report{
-				App: s.conf.App, Settings: settings, Libraries: libraries, OtherKeys: otherKeys,
-				OverwritingWrites: s.keys.Counts().OverwritingWrites,
-			}
+			report := s.advisor.Matches()
+			report.App, report.Settings = s.conf.App, settings
+			report.OverwritingWrites = s.keys.Counts().OverwritingWrites
+			return report
 		}))
 	}
 	return func() {

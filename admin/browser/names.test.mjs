@@ -44,10 +44,10 @@ const messages = {
     warnings: [`${names[2]} is missing`], missing: [{ name: names[2], address: "127.0.0.1:27946" }], slots: { total: slots.length, home: slots.length },
     members: names.map((name) => ({ name, zone: long("rack"), address: `${long("pod")}.example.org:7946`, primary: 32, backup: 32, connected: true })),
     redis_rules: {
-      other_keys: 40,
-      libraries: [
-        { name: "express", matched: true, sessions: 1200, with_user: 700, rules: ["lifetime:12h", "merge:theme"] },
-        { name: "rails=<b>shop</b>", matched: false, sessions: 0, with_user: 0 },
+      libraries: [{ name: "express", matched: true, sessions: 1200, with_user: 700 }],
+      applications: [
+        { name: "shop", libraries: [{ name: "express", matched: true, sessions: 1200, with_user: 700, rules: ["lifetime:12h", "merge:theme"] }] },
+        { name: "<b>blog</b>", other_keys: 40, libraries: [{ name: "rails=<b>shop</b>", matched: false, sessions: 0, with_user: 0 }] },
       ],
       proxies: [
         { name: long("web"), host: "10.0.1.1", app: "W".repeat(64), version: "v1", rules: "W".repeat(400), from_cluster: true },
@@ -170,8 +170,8 @@ test("a logout that fails, or may have missed sessions, says so", async () => {
 
 test("only a library that has matched is called protected, and a proxy with other rules is marked", async () => {
   const cells = (table, row) => page.locator(`#${table} tbody tr`).nth(row).locator("th, td").allTextContents();
-  assert.deepEqual(await cells("libraries", 0), ["express", "protected", "1,200", "700", "lifetime:12h, merge:theme"]);
-  assert.deepEqual(await cells("libraries", 1), ["rails=<b>shop</b>", "no session among 40 new keys", "0", "0", "–"]);
+  assert.deepEqual(await cells("libraries", 0), ["express", "shop", "protected", "1,200", "700", "lifetime:12h, merge:theme"]);
+  assert.deepEqual(await cells("libraries", 1), ["rails=<b>shop</b>", "<b>blog</b>", "no session among 40 new keys", "0", "0", "–"]);
   assert.deepEqual(await cells("proxies", 1), ["–", "10.0.1.2", "<b>shop</b>", "–", "its own settings; they differ", "not reported"]);
 });
 

@@ -1,11 +1,11 @@
 // The session libraries with what they have matched, and the proxies with their rules.
 import { byId, count, integer, make, mark, nameSpan, plain, rows, setText } from "./draw.js";
 
-export function showRules({ libraries = [], proxies = [], other_keys: otherKeys = 0, more_proxies: more = 0 } = {}) {
+export function showRules({ libraries = [], applications, omits_applications: omits, proxies = [], more_proxies: more = 0 } = {}) {
   byId("libraries-card").hidden = libraries.length === 0;
-  rows("libraries", libraries.map((l) => [
-    nameSpan(l.name, 40), stateOf(l, otherKeys), l.sessions, l.with_user, ruleList(l.rules?.join(", ") ?? "–"),
-  ]));
+  const beforeFirstUse = [{ name: "–", libraries }];
+  rows("libraries", (applications ?? beforeFirstUse).flatMap(libraryRows));
+  setText("libraries-note", omits ? "There are too many applications to list all." : "");
   byId("proxies-card").hidden = proxies.length === 0;
   rows("proxies", proxies.map((p) => [
     nameSpan(p.name ?? "–", 60), p.host, nameSpan(p.app, 40), nameSpan(p.version ?? "–"), sourceOf(p),
@@ -15,6 +15,12 @@ export function showRules({ libraries = [], proxies = [], other_keys: otherKeys 
 }
 
 const ruleList = (text) => make("span", { class: "rules" }, plain(text));
+
+function libraryRows({ name, libraries = [], other_keys: otherKeys = 0 }) {
+  return libraries.map((l) => [
+    nameSpan(l.name, 40), nameSpan(name, 40), stateOf(l, otherKeys), l.sessions, l.with_user, ruleList(l.rules?.join(", ") ?? "–"),
+  ]);
+}
 
 function stateOf(library, otherKeys) {
   if (library.matched) return mark("good", "protected");

@@ -37,6 +37,13 @@ func (s *Space) countUser(ctx context.Context, st *Step, n Name, v *datatype.Val
 	_ = w.run(ctx) // The read must also succeed on a full node.
 }
 
+// noteStoredUser tells the advisor of a key that needs no counting, because it has its user already.
+func (s *Space) noteStoredUser(n Name, v *datatype.Value) {
+	if v.Existed && len(model.Principal(v.Stored)) > 0 {
+		s.advisor.NoteStoredUser(n.App, n.Key, v)
+	}
+}
+
 // hasShownNoUser reports whether owner.shown is empty. Every read asks, so it allocates nothing.
 func hasShownNoUser(s *replica.Session) bool {
 	if len(model.Principal(s)) == 0 {

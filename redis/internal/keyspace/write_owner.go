@@ -55,10 +55,11 @@ func (w *writer) noteMatch(v *datatype.Value) {
 	if !v.Exists() {
 		return
 	}
-	write := rules.Write{IsNew: !v.Existed}
-	if w.rule.Protects() && !rules.OwnerBefore(v).HasHadUser() {
+	write := rules.Write{App: w.name.App, Key: w.name.Key, IsNew: !v.Existed}
+	write.IsSession = w.rule.Protects() || w.space.rules.UserRuleOf(w.name.Key) != nil
+	if write.IsSession && !rules.OwnerBefore(v).HasHadUser() {
 		after, _ := w.ownerAfter(v)
 		write.GotUser = after.User != ""
 	}
-	w.space.advisor.NoteWrite(w.name.Key, write)
+	w.space.advisor.NoteWrite(write)
 }

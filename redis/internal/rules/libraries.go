@@ -46,7 +46,7 @@ func (r Set) WithLibraries(text string) (Set, error) {
 				}
 				*group.into = append(*group.into, one)
 				if one.Protects() {
-					r.libraryKeys = append(r.libraryKeys, libraryKeysOf(use, pattern, one))
+					r.libraryKeys = append(r.libraryKeys, libraryKeysOf(use, slices.Index(uses, use), pattern, one))
 				}
 				switch {
 				case use.User == "":

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -9,17 +11,23 @@ import (
 	"github.com/sessnode/sessnode/internal/warning"
 )
 
+// unmatchedWarningsMax bounds the warnings of libraries that have matched nothing.
+const unmatchedWarningsMax = 3
+
 // Write says what a stored write has done to its key.
 type Write struct {
-	IsNew   bool // IsNew means that it has created the key.
-	GotUser bool // GotUser means that it has given the key its first user.
+	App, Key  string
+	IsNew     bool // IsNew means that the write has created the key.
+	IsSession bool // IsSession means that the key has a session rule or a user rule.
+	GotUser   bool // GotUser means that the write has given the key its first user.
 }
 
-// matches counts what the named libraries have matched, so that an operator sees whether the settings work.
+// matches counts what the named libraries have matched in one application, so that an operator sees whether the settings work.
 type matches struct {
-	libraries [LibrariesMax]libraryMatches // libraries is indexed like Set.Uses.
-	matched   atomic.Int64                 // matched counts the libraries that have matched a session.
-	otherKeys atomic.Uint64
+	libraries      []libraryMatches // libraries is indexed like Set.Uses.
+	otherKeys      atomic.Uint64
+	otherUsers     userSearch
+	hasUserCommand atomic.Bool
 }
 
 type libraryMatches struct {
@@ -27,6 +35,7 @@ type libraryMatches struct {
 	sessions, withUser atomic.Uint64
 	// stray is a shortened key that has the library's prefix, but is a session only under a default rule.
 	stray atomic.Pointer[string]
+	users userSearch
 
 	mu    sync.Mutex // mu guards rules.
 	rules []string
@@ -36,59 +45,47 @@ type libraryMatches struct {
 func (o Owner) HasHadUser() bool { return o.User != "" || o.lastUser != "" }
 
 // NoteWrite counts a write that has left a key in existence.
-func (a *Advisor) NoteWrite(key string, w Write) {
-	haveAllMatched := int(a.matches.matched.Load()) == len(a.rules.Uses)
-	if w == (Write{}) && haveAllMatched {
-		return
+func (a *Advisor) NoteWrite(w Write) {
+	app := a.matchesOf(w.App)
+	if w.GotUser {
+		app.otherUsers.isFound.Store(true)
 	}
 	counted := -1 // A library's patterns follow each other, and several of them may match.
 	for _, keys := range a.rules.libraryKeys {
-		if !keys.glob.Matches(key) {
+		m := &app.libraries[keys.useIndex]
+		tellsNothing := !w.IsNew && !w.GotUser && m.isMatched.Load()
+		if tellsNothing || keys.useIndex == counted {
 			continue
 		}
-		i := slices.Index(a.rules.Uses, keys.use)
-		if i > counted && a.rules.Of(key).Protects() {
-			a.countSession(&a.matches.libraries[i], key, w)
-			counted = i
+		if keys.glob.Matches(w.Key) && a.rules.Of(w.Key).Protects() {
+			a.countSession(m, w)
+			counted = keys.useIndex
 		}
 	}
 	if counted >= 0 || !w.IsNew {
 		return
 	}
-	a.matches.otherKeys.Add(1)
-	if !haveAllMatched {
-		a.noteStray(key)
+	app.otherKeys.Add(1)
+	if w.IsSession {
+		app.otherUsers.countSession(a.rules, w.Key)
+		a.noteStray(app, w.Key)
 	}
 }
 
-// Matches returns what each named library has matched, and the number of other new keys.
-func (a *Advisor) Matches() (all []rulereport.Library, otherKeys uint64) {
-	for i, use := range a.rules.Uses {
-		m := &a.matches.libraries[i]
-		m.mu.Lock()
-		all = append(all, rulereport.Library{
-			Name: use.String(), Matched: m.isMatched.Load(), Sessions: m.sessions.Load(), WithUser: m.withUser.Load(), Rules: slices.Clone(m.rules),
-		})
-		m.mu.Unlock()
-	}
-	return all, a.matches.otherKeys.Load()
-}
-
-func (a *Advisor) countSession(m *libraryMatches, key string, w Write) {
+func (a *Advisor) countSession(m *libraryMatches, w Write) {
 	if w.IsNew {
 		m.sessions.Add(1)
+		m.users.countSession(a.rules, w.Key)
 	}
 	if w.GotUser {
 		m.withUser.Add(1)
+		m.users.isFound.Store(true)
 	}
 	isFirst := !m.isMatched.Swap(true)
-	if isFirst {
-		a.matches.matched.Add(1)
-	}
 	if !isFirst && !w.IsNew {
 		return
 	}
-	kinds := a.rules.furtherKindsOf(key)
+	kinds := a.rules.furtherKindsOf(w.Key)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, kind := range kinds {
@@ -96,6 +93,23 @@ func (a *Advisor) countSession(m *libraryMatches, key string, w Write) {
 			m.rules = append(m.rules, kind)
 		}
 	}
+}
+
+func (a *Advisor) reportOf(name string, app *matches) rulereport.Application {
+	report := rulereport.Application{
+		Name: name, OtherKeys: app.otherKeys.Load(), OtherUsers: app.otherUsers.report(), UserCommand: app.hasUserCommand.Load(),
+	}
+	for i, use := range a.rules.Uses {
+		m := &app.libraries[i]
+		m.mu.Lock()
+		rules := slices.Clone(m.rules)
+		m.mu.Unlock()
+		report.Libraries = append(report.Libraries, rulereport.Library{
+			Name: use.String(), Matched: m.isMatched.Load(), Sessions: m.sessions.Load(), WithUser: m.withUser.Load(),
+			Rules: rules, Users: m.users.report(),
+		})
+	}
+	return report
 }
 
 // furtherKindsOf returns the kinds of the given rules that apply to a library's session in addition to the library's own.
@@ -120,26 +134,35 @@ func (r *Set) furtherKindsOf(key string) (kinds []string) {
 }
 
 // noteStray remembers a key that no library matches if a default rule takes it for a session, because no other warning covers such a key.
-func (a *Advisor) noteStray(key string) {
+func (a *Advisor) noteStray(app *matches, key string) {
 	rule := a.rules.Of(key)
 	if !rule.Protects() || !slices.Contains(Defaults, rule) || a.rules.UserRuleOf(key) != nil {
 		return
 	}
 	for _, keys := range a.rules.libraryKeys {
-		stray := &a.matches.libraries[slices.Index(a.rules.Uses, keys.use)].stray
+		stray := &app.libraries[keys.useIndex].stray
 		if stray.Load() == nil && keys.use.Prefix != "" && keys.prefixed.Matches(key) {
 			stray.Store(new(exampleOf(key)))
 		}
 	}
 }
 
-// unmatchedWarnings names the libraries under whose prefix all sessions have had other ids.
+// unmatchedWarnings names the libraries under whose prefix all sessions of an application have had other ids.
 func (a *Advisor) unmatchedWarnings() (all []warning.Warning) {
-	for i, use := range a.rules.Uses {
-		m := &a.matches.libraries[i]
-		if stray := m.stray.Load(); stray != nil && !m.isMatched.Load() {
-			all = append(all, warning.LibraryMatchesNothing.With(use, *stray, KindFor[use.IDs]))
+	apps := a.applications.current()
+	for _, name := range slices.Sorted(maps.Keys(apps)) {
+		for i, use := range a.rules.Uses {
+			m := &apps[name].libraries[i]
+			stray := m.stray.Load()
+			if stray == nil || m.isMatched.Load() {
+				continue
+			}
+			library := use.String()
+			if len(apps) > 1 && name != furtherApplications {
+				library += fmt.Sprintf(" in application %q", name)
+			}
+			all = append(all, warning.LibraryMatchesNothing.With(library, *stray, KindFor[use.IDs]))
 		}
 	}
-	return all
+	return all[:min(len(all), unmatchedWarningsMax)]
 }
