@@ -31,6 +31,7 @@
 //	subscription  pub/sub and keyspace notifications
 //	stream        the stream of session events
 //	importer      importing from a running Redis, and checking it first
+//	redisconn     the connection to a real Redis
 //	lua           scripts
 //	parallel      working on several keys of one command at a time
 //

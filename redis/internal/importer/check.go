@@ -42,11 +42,11 @@ func importedBytes(database int, key, kind string, items []string) (size int, er
 
 // Check runs package redischeck on the source. It completes the target with what an import can read.
 func (s *Source) Check(ctx context.Context, target redischeck.Target, options redischeck.Options) (*redischeck.Report, error) {
-	source := redischeck.Source{Info: s.about, IsCluster: s.about.isCluster(), Database: s.database}
+	source := redischeck.Source{Info: s.about, IsCluster: s.about.IsCluster(), Database: s.Database}
 	source.RoundTrip = func(ctx context.Context, commands ...[]string) ([]redischeck.Reply, error) {
-		replies, err := s.roundTrip(ctx, commands...)
+		replies, err := s.RoundTrip(ctx, commands...)
 		if err != nil {
-			return nil, s.failed(err)
+			return nil, s.Failed(err)
 		}
 		return checkReplies(replies), nil
 	}

@@ -91,7 +91,7 @@ func (t *job) findEnded(ctx context.Context, pass func(entry)) error {
 		return err
 	}
 	if _, err := t.from.inspect(ctx); err != nil { // a replica may have lost its primary meanwhile
-		return t.from.failed(err)
+		return t.from.Failed(err)
 	}
 	var own marked
 	var kept []goneKey
@@ -102,7 +102,7 @@ func (t *job) findEnded(ctx context.Context, pass func(entry)) error {
 			own.gone = append(own.gone, m.gone...)
 			own.addLeft(m.oldest)
 		case m.native:
-		case t.from.sameAsNone, m.oldest == 0 && !slices.ContainsFunc(m.gone, func(g goneKey) bool { return !g.used }):
+		case t.from.SameAsNone, m.oldest == 0 && !slices.ContainsFunc(m.gone, func(g goneKey) bool { return !g.used }):
 			kept = append(kept, m.gone...) // in the second case they may be old sessions that no import has created
 		default:
 			kept = append(kept, m.takeFlushed()...) // These sessions would stay even if they came from this Redis.
@@ -120,7 +120,7 @@ func (t *job) findEnded(ctx context.Context, pass func(entry)) error {
 	if len(doubtful) > 0 {
 		return fmt.Errorf("cannot tell whether sessions of an earlier import (%d, such as %q) came from the Redis at %s, which does not have them. "+
 			"They are kept, though their users may have logged out. If it is the same Redis, add ?same-as=HOST:PORT to the URL, with the address of that import; "+
-			"if it is another, add ?same-as=none", len(doubtful), slices.Min(doubtful), t.from.address)
+			"if it is another, add ?same-as=none", len(doubtful), slices.Min(doubtful), t.from.Address)
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func (t *job) findEnded(ctx context.Context, pass func(entry)) error {
 // endUsed logs out a session that has ended in Redis and was used here, unless a commit here wrote its value. A merge
 // could not end it, because the read or the change of its TTL is later than the import.
 func (t *job) endUsed(ctx context.Context, key string) error {
-	id := keyspace.Name{App: t.to.App, Database: t.from.database, Key: key}.Session(0)
+	id := keyspace.Name{App: t.to.App, Database: t.from.Database, Key: key}.Session(0)
 	isWrite := func(a *replica.Attr) bool { return !model.Has(a.Name, model.Hold) && !mayBeImported(a.Stamp, t.stamp) }
 	for range endAttempts {
 		res, err := t.to.Store.Load(ctx, &replica.Load{Key: id, Peek: true, Deleted: true})
@@ -175,18 +175,18 @@ func (t *job) check(ctx context.Context, sessions []*replica.Session) error {
 	for _, k := range imported {
 		commands = append(commands, []string{"EXISTS", k.key})
 	}
-	replies, err := t.from.roundTrip(ctx, commands...)
+	replies, err := t.from.RoundTrip(ctx, commands...)
 	if err != nil {
-		return t.from.failed(err)
+		return t.from.Failed(err)
 	}
 	for i, r := range replies {
-		if r.Err != nil && t.from.about.isCluster() && strings.HasPrefix(r.Err.Error(), "MOVED ") {
+		if r.Err != nil && t.from.about.IsCluster() && strings.HasPrefix(r.Err.Error(), "MOVED ") {
 			continue // the import from the node that has the key decides
 		}
 		count, err := r.Number()
 		switch m := t.markedBy(imported[i].mark); {
 		case err != nil:
-			return t.from.failedCommand(commands[i], err)
+			return t.from.FailedCommand(commands[i], err)
 		case count == 0:
 			m.gone = append(m.gone, imported[i].goneKey)
 		default:
@@ -210,7 +210,7 @@ func (t *job) importedOf(ctx context.Context, sessions []*replica.Session) (keys
 	for _, v := range sessions {
 		id := model.ParseID(v.Key.ID)
 		key, hashed := id.Name, id.Hashed
-		if !id.IsKey() || id.Database != t.from.database || v.Ending != replica.Alive {
+		if !id.IsKey() || id.Database != t.from.Database || v.Ending != replica.Alive {
 			continue
 		}
 		room <- struct{}{}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -32,7 +31,7 @@ const importBackdate = 30 * 24 * time.Hour
 const (
 	importWriters = 64
 	importValues  = 64   // importValues is the number of keys whose values are read at once.
-	importKeys    = 1000 // importKeys is the number of keys in one SCAN or one batch of EXISTS.
+	importKeys    = 1000 // importKeys is the number of keys in one batch of EXISTS.
 )
 
 // These are the errors of Result, which package redis explains.
@@ -152,29 +151,14 @@ func (t *job) matches(key string) bool {
 
 // scan passes on all keys that match.
 func (t *job) scan(ctx context.Context, pass func(entry)) error {
-	command := []string{"SCAN", "0", "COUNT", strconv.Itoa(importKeys)}
-	if t.match != "" {
-		command = append(command, "MATCH", t.match)
-	}
-	for {
-		replies, err := t.from.roundTrip(ctx, command)
-		if err != nil {
-			return t.from.failed(err)
-		}
-		page := replies[0]
-		if page.Err != nil || len(page.List) != 2 {
-			return t.from.failedCommand(command, cmp.Or(page.Err, error(protocol.SyntaxError("no list of keys"))))
-		}
-		for some := range slices.Chunk(page.List[1].List, importValues) {
+	return t.from.Scan(ctx, t.match, func(keys []protocol.Received) error {
+		for some := range slices.Chunk(keys, importValues) {
 			if err := t.read(ctx, some, pass); err != nil {
 				return err
 			}
 		}
-		command[1] = string(page.List[0].Text)
-		if command[1] == "0" {
-			return nil
-		}
-	}
+		return nil
+	})
 }
 
 // readCommands has the command that reads a whole key, without the key, for each type that can be imported.
@@ -188,15 +172,15 @@ func (t *job) read(ctx context.Context, keys []protocol.Received, pass func(entr
 	for _, k := range keys {
 		types = append(types, []string{"TYPE", string(k.Text)})
 	}
-	kinds, err := t.from.roundTrip(ctx, types...)
+	kinds, err := t.from.RoundTrip(ctx, types...)
 	if err != nil {
-		return t.from.failed(err)
+		return t.from.Failed(err)
 	}
 	var entries []entry
 	for i, kind := range kinds {
 		key := string(keys[i].Text)
 		if kind.Err != nil {
-			return t.from.failedCommand(types[i], kind.Err)
+			return t.from.FailedCommand(types[i], kind.Err)
 		}
 		e := entry{key: key, value: datatype.Value{Kind: string(kind.Text)}}
 		if read, ok := readCommands[e.value.Kind]; ok {
@@ -206,18 +190,18 @@ func (t *job) read(ctx context.Context, keys []protocol.Received, pass func(entr
 			pass(entry{key: key, err: fmt.Errorf("%w but a %s", ErrNoSession, e.value.Kind)})
 		}
 	}
-	replies, err := t.from.roundTrip(ctx, values...)
+	replies, err := t.from.RoundTrip(ctx, values...)
 	if err != nil {
-		return t.from.failed(err)
+		return t.from.Failed(err)
 	}
 	for i, e := range entries {
 		value := replies[2*i]
 		if value.Err != nil && !errors.Is(value.Err, protocol.ErrTooLong) {
-			return t.from.failedCommand(values[2*i], value.Err)
+			return t.from.FailedCommand(values[2*i], value.Err)
 		}
 		millis, err := replies[2*i+1].Number()
 		if err != nil {
-			return t.from.failedCommand(values[2*i+1], err)
+			return t.from.FailedCommand(values[2*i+1], err)
 		}
 		if !e.take(value, millis, t.to.Keys.Now()) {
 			continue
@@ -288,7 +272,7 @@ func (e *entry) takeFields(list []protocol.Received) error {
 // put merges an entry into the session of its key. One that was logged out here, or is a later generation, stays as it is. put notes in
 // result where the session differs from what the operator may expect.
 func (t *job) put(ctx context.Context, e entry, result *Result) error {
-	f, err := t.to.Keys.LookUp(ctx, keyspace.Name{App: t.to.App, Database: t.from.database, Key: e.key}, keyspace.Query{Passive: true})
+	f, err := t.to.Keys.LookUp(ctx, keyspace.Name{App: t.to.App, Database: t.from.Database, Key: e.key}, keyspace.Query{Passive: true})
 	if err != nil {
 		return err
 	}

@@ -19,14 +19,14 @@ const markLowerHalf = 1<<32 - 1
 
 // markHash returns the hash of an address or a replication id, with the database.
 func (s *Source) markHash(name string) replica.Boot {
-	sum := sha256.Sum256([]byte("sessnode takeover " + name + " " + strconv.Itoa(s.database)))
+	sum := sha256.Sum256([]byte("sessnode takeover " + name + " " + strconv.Itoa(s.Database)))
 	return replica.Boot(binary.BigEndian.Uint64(sum[:]))
 }
 
 // mark returns the mark of this Redis.
 func (s *Source) mark() replica.Boot {
-	mark := s.markHash(s.address)
-	if ids := s.about.replicationIDs(); len(ids) > 0 {
+	mark := s.markHash(s.Address)
+	if ids := s.about.ReplicationIDs(); len(ids) > 0 {
 		return mark&^markLowerHalf | s.markHash(ids[0])&markLowerHalf
 	}
 	return mark
@@ -42,14 +42,14 @@ func (s *Source) hasAddress(mark replica.Boot, address string) bool {
 func (s *Source) owns(mark replica.Boot, sharesKeys bool) bool {
 	hasID := func(id string) bool { return (mark^s.markHash(id))&markLowerHalf == 0 }
 	hasAddress := func(address string) bool { return s.hasAddress(mark, address) }
-	if mark == s.mark() || slices.ContainsFunc(s.about.replicationIDs(), hasID) || slices.ContainsFunc(s.sameAs, hasAddress) {
+	if mark == s.mark() || slices.ContainsFunc(s.about.ReplicationIDs(), hasID) || slices.ContainsFunc(s.SameAs, hasAddress) {
 		return true
 	}
-	if s.sameAsNone {
+	if s.SameAsNone {
 		return false
 	}
-	isConfirmedAddress := sharesKeys && hasAddress(s.address)
-	return mark == s.markHash(s.address) || isConfirmedAddress
+	isConfirmedAddress := sharesKeys && hasAddress(s.Address)
+	return mark == s.markHash(s.Address) || isConfirmedAddress
 }
 
 // importStamp returns the timestamp of an import that begins now.
