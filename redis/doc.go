@@ -19,6 +19,7 @@
 //	stats*.go                the counts for INFO and the metrics
 //	rules.go                 the public face of package rules
 //	import.go, check.go      the public face of package importer
+//	export.go                the public face of package exporter
 //
 // The rest is in its internal packages:
 //
@@ -31,6 +32,7 @@
 //	subscription  pub/sub and keyspace notifications
 //	stream        the stream of session events
 //	importer      importing from a running Redis, and checking it first
+//	exporter      copying the keys back to Redis
 //	redisconn     the connection to a real Redis
 //	lua           scripts
 //	parallel      working on several keys of one command at a time

@@ -33,7 +33,7 @@ func (s *Source) inspect(ctx context.Context) (redisconn.Info, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case info["loading"] == "1" || info["async_loading"] == "1":
+	case info.IsLoading():
 		return nil, errors.New("it is loading its data: import again when it has finished")
 	case info["role"] == "slave" && info["master_link_status"] != "up":
 		return nil, errors.New("it is a replica that is not in sync with its primary, and may lack keys: import from the primary")

@@ -16,4 +16,5 @@
 //	login*.go        giving a key a user, under the user's limit and block
 //	lifetime.go      ending a session at its maximum age
 //	logout*.go       logouts by operators, and during a network partition
+//	export.go        reading a key for a copy in another store
 package keyspace

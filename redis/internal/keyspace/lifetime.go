@@ -16,11 +16,17 @@ import (
 
 // isTooOld reports whether the session of a key, which may be nil, has reached its maximum age.
 func (s *Space) isTooOld(n Name, session *replica.Session) bool {
+	deadline := s.ageDeadline(n, session)
+	return deadline != 0 && s.until(deadline) <= 0
+}
+
+// ageDeadline returns when the session of a key reaches its maximum age, in Unix milliseconds. It returns 0 if it has none, or is nil.
+func (s *Space) ageDeadline(n Name, session *replica.Session) int64 {
 	lifetime := s.rules.LifetimeOf(n.Key)
 	if lifetime == 0 || session == nil {
-		return false
+		return 0
 	}
-	return s.until(model.StartMillis(session)+lifetime.Milliseconds()) <= 0
+	return model.StartMillis(session) + lifetime.Milliseconds()
 }
 
 // mustRevoke reports whether a look-up has to end the session that it has found. One with an intent is spared, because its transaction may

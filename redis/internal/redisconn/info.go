@@ -49,3 +49,6 @@ func (i Info) ReplicationIDs() []string {
 	}
 	return slices.DeleteFunc([]string{i["master_replid"], i["master_replid2"]}, func(id string) bool { return strings.Trim(id, "0") == "" })
 }
+
+// IsLoading reports whether the server has yet to read some of its keys.
+func (i Info) IsLoading() bool { return i["loading"] == "1" || i["async_loading"] == "1" }

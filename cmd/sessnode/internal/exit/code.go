@@ -46,7 +46,7 @@ const Help = `EXIT CODES
     5  refused: wrong key, wrong cluster, name in use, not allowed with a client key, incompatible protocol version;
        for 'forget': the member is alive; for 'import': some sessions exceed a limit or have an unsupported type, and
        the others were imported; for 'check': not everything can move; for 'open': the data centre is not opened;
-       for serve: other nodes have taken the cluster over
+       for serve: other nodes have taken the cluster over; for 'export -to': Redis already has keys
     6  not found: no such session, or it has ended; for 'logout': the user has none;
        for 'forget': no such missing member; for 'archive': no such log; for 'events -delete': no such group;
        for 'export': the application of -app has no sessions; for 'import': no key matches -match

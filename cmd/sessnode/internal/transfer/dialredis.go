@@ -13,14 +13,9 @@ import (
 
 // dial connects to the server. givenAs is what messages call its URL, which they must not quote.
 func (s RedisSource) dial(ctx context.Context, std *display.Streams, givenAs string) (from *redis.Source, err error) {
-	password := ""
-	if s.PasswordFile != "" {
-		if password, err = secret.ReadFile("password file", s.PasswordFile); err != nil {
-			return nil, err
-		}
-	}
-	if warning := redistls.Warning(s.URL); warning != "" {
-		fmt.Fprintf(std.Err, "WARNING: %s\n", warning)
+	password, err := prepareLogin(std, s.URL, s.PasswordFile)
+	if err != nil {
+		return nil, err
 	}
 	dialed := std.Waiting("connecting to the Redis server of " + givenAs)
 	from, err = redis.DialSource(ctx, s.URL, password)
@@ -32,4 +27,15 @@ func (s RedisSource) dial(ctx context.Context, std *display.Streams, givenAs str
 		return nil, fmt.Errorf("%s: %w", givenAs, err)
 	}
 	return from, nil
+}
+
+// prepareLogin returns the password in a file, if one is named. It warns if the URL lets an impostor read that password.
+func prepareLogin(std *display.Streams, url, passwordFile string) (password string, err error) {
+	if warning := redistls.Warning(url); warning != "" {
+		fmt.Fprintf(std.Err, "WARNING: %s\n", warning)
+	}
+	if passwordFile == "" {
+		return "", nil
+	}
+	return secret.ReadFile("password file", passwordFile)
 }

@@ -1,0 +1,30 @@
+package keyspace
+
+import (
+	"context"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
+)
+
+// Exported is a whole key, as it is stored.
+type Exported struct {
+	Value *datatype.Value
+	// AgeDeadline is when the session reaches its maximum age, in Unix milliseconds, or 0 if it has none. That may have passed.
+	AgeDeadline int64
+	Partial     bool // Partial is replica.Result.Partial.
+}
+
+// Export loads a key for a copy in another store. That is no use of its session, and changes nothing, unless the key has an unfinished
+// transaction. Export settles that as any read does, because it may have committed a logout.
+func (s *Space) Export(ctx context.Context, n Name) (Exported, error) {
+	f, err := s.LookUp(ctx, n, Query{Passive: true})
+	if err == nil && f.hold(model.AttrRedisIntent) != nil {
+		f, err = s.awaitIntent(ctx, n, nil, true)
+	}
+	if err != nil {
+		return Exported{}, err
+	}
+	return Exported{Value: s.ValueOf(&f, time.Now()), AgeDeadline: s.ageDeadline(n, f.Session), Partial: f.partial}, nil
+}
