@@ -92,17 +92,6 @@ func auth(c *conn, r *request) {
 	}
 }
 
-// authenticateAs is authenticate for a client that names a user. On a server without passwords the user "default" takes any password, as in Redis.
-func (c *conn) authenticateAs(user, password string) (refusal string) {
-	switch hasPasswords := c.server.conf.Authenticate != nil; {
-	case hasPasswords && user != "":
-		return c.authenticate(user, password)
-	case !hasPasswords && user == "default":
-		return ""
-	}
-	return "WRONGPASS invalid username-password pair or user is disabled."
-}
-
 // replyOKUnless writes refusal as an error, or OK if it is empty.
 func replyOKUnless(r *protocol.Reply, refusal string) {
 	if refusal != "" {
