@@ -62,9 +62,13 @@ func diskSubcommand(std *display.Streams, name, short, long string, run func(con
 	secret.DefineKeyFile(flags, &keyFile)
 	accept := flags.String("accept-key-files", "", "`FILES` with earlier cluster keys, comma-separated")
 	var localKeyFile string
+	var localAccept []string
 	settings.DefineLocal(flags, func(local settings.Local) {
 		if !cli.IsGiven(flags, "key-file") && !secret.HasKeyInEnvironment() {
 			localKeyFile = local.KeyFile()
+		}
+		if !cli.IsGiven(flags, "key-file") && !cli.IsGiven(flags, "accept-key-files") {
+			localAccept = local.AcceptKeyFiles()
 		}
 	})
 	return &ffcli.Command{
@@ -90,6 +94,11 @@ func diskSubcommand(std *display.Streams, name, short, long string, run func(con
 				return err
 			}
 			d := stoppedDisk{dir: args[0], config: store.Config{Key: cmp.Or(key, wire.DevelopmentKey()), Accept: append(earlier, wire.DevelopmentKey())}}
+			// The node's earlier keys are used only beside a main key. Otherwise a repair would rewrite the disk without a key.
+			localEarlier, _ := secret.ReadAvailableKeys(localAccept) // If the disk needs another, the store says so.
+			if !key.IsZero() {
+				d.config.Accept = append(d.config.Accept, localEarlier...)
+			}
 			if d.backend, err = openStopped(d.dir); err != nil {
 				return err
 			}
@@ -101,6 +110,7 @@ func diskSubcommand(std *display.Streams, name, short, long string, run func(con
 					return err
 				}
 				d.config.Key = key
+				d.config.Accept = append(d.config.Accept, localEarlier...)
 				err = run(ctx, std, d)
 			}
 			return explainDisk(err, d.dir, key)

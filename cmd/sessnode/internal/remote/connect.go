@@ -31,12 +31,13 @@ type Flags struct {
 	Nodes   string
 	App     string
 	KeyFile string
-	accept  flagvalue.FileList
+	Accept  flagvalue.FileList
 	tls     secret.TLSFiles
 	Timeout time.Duration
 
-	local credentials
-	hint  string // see Hint
+	local       credentials
+	localAccept []string // localAccept has the files of the further keys that this machine's node accepts.
+	hint        string   // see Hint
 }
 
 // OnlyNode returns the node if exactly one is given, otherwise "".
@@ -59,6 +60,7 @@ func (c *Flags) DefineWithoutLocal(flags *flag.FlagSet) {
 	flags.Var((*flagvalue.AddressList)(&c.Nodes), "node", "`ADDRESS` of a node, or a comma-separated list of nodes to try")
 	flagvalue.DefineDuration(flags, &c.Timeout, "timeout", TimeoutDefault, "how long to wait for an answer")
 	secret.DefineKeyFile(flags, &c.KeyFile)
+	secret.DefineAcceptKeys(flags, &c.Accept)
 	c.tls.Define(flags)
 }
 
@@ -92,7 +94,7 @@ func (c Flags) Config() (client.Config, error) {
 	if err != nil {
 		return client.Config{}, err
 	}
-	accept, err := secret.ReadKeys(string(c.accept))
+	accept, err := secret.ReadKeys(string(c.Accept))
 	if err != nil {
 		return client.Config{}, err
 	}
@@ -133,7 +135,6 @@ func DialConfig(ctx context.Context, conf client.Config) (*client.Client, error)
 func Command(c *ffcli.Command, run func(ctx context.Context, conn Flags, asJSON bool) error) *ffcli.Command {
 	var conn Flags
 	conn.Define(c.FlagSet)
-	secret.DefineAcceptKeys(c.FlagSet, &conn.accept)
 	asJSON := c.FlagSet.Bool("json", false, "print JSON")
 	c.Options = []ff.Option{cli.FromEnvironment()}
 	c.Exec = cli.WithoutArguments(func(ctx context.Context) error {
@@ -156,7 +157,8 @@ func explainDial(err error, key wire.Key, own bool, timeout time.Duration) error
 			return exit.Explain(err, "%s and this command reject each other's certificates: name the cluster's CA with -tls-ca, "+
 				"and a certificate from it with -tls-cert", n.Addr)
 		case secret.IsKeyError(n.Err):
-			return secret.ExplainKey(err, n.Addr, key, "name the cluster's key, or a client key made from it, with -key-file")
+			return secret.ExplainKey(err, n.Addr, key, "name the cluster's key, or a client key made from it, with -key-file, and during a key "+
+				"rotation the other key with -accept-key-files")
 		case errors.Is(n.Err, wire.ErrDevelopmentKey):
 			return exit.Explain(err, "%s is beyond loopback, and no key was given: name it with -key-file", n.Addr)
 		}

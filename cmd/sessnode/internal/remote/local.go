@@ -34,6 +34,15 @@ func Key(ctx context.Context, std *display.Streams, c Flags) (wire.Key, error) {
 	return conf.Key, err
 }
 
+// AcceptedKeys returns the keys of -accept-key-files, or else the readable ones that the settings of this machine's node name there.
+func (c Flags) AcceptedKeys() ([]wire.Key, error) {
+	if c.Accept != "" {
+		return secret.ReadKeys(string(c.Accept))
+	}
+	keys, _ := secret.ReadAvailableKeys(c.localAccept) // The caller says which key it lacks.
+	return keys, nil
+}
+
 // Hint continues a sentence about a node that does not answer: where its address comes from, or why the settings did not supply one.
 func (c Flags) Hint() string {
 	if c.hint == "" {
@@ -55,6 +64,9 @@ func (c *Flags) useLocal(flags *flag.FlagSet, local settings.Local) {
 		return
 	}
 	c.local.tls = secret.TLSFiles{Cert: local.File("tls-cert"), Key: local.File("tls-key"), CA: local.File("tls-ca")}
+	if !cli.IsGiven(flags, "accept-key-files") {
+		c.localAccept = local.AcceptKeyFiles()
+	}
 	if !hasKey {
 		c.local.keyFile = local.KeyFile()
 	}
@@ -91,7 +103,14 @@ func (c Flags) connectOnce(ctx context.Context) (*client.Client, client.Config, 
 	if err != nil {
 		return nil, conf, err
 	}
+	accepted, unread := secret.ReadAvailableKeys(c.localAccept)
+	if !conf.Key.IsZero() {
+		conf.Accept = append(conf.Accept, accepted...)
+	}
 	dialed, err := DialConfig(ctx, conf)
+	if secret.IsKeyError(err) && unread != nil {
+		err = fmt.Errorf("%w; a key in accept-key-files was not used: %v", err, unread)
+	}
 	if err != nil && exit.Code(err) == exit.Network {
 		err = fmt.Errorf("%w%s", err, c.Hint())
 	}

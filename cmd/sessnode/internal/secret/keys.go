@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -101,6 +102,19 @@ func ReadKeys(files string) ([]wire.Key, error) {
 		keys = append(keys, key)
 	}
 	return keys, nil
+}
+
+// ReadAvailableKeys returns the keys that it can read, and the first problem with the others. A node's settings may still name the file
+// of a retired key, which must not stop a command that does not need it.
+func ReadAvailableKeys(files []string) (keys []wire.Key, problem error) {
+	for _, file := range files {
+		key, err := ReadKeyFile(file)
+		if err == nil {
+			keys = append(keys, key)
+		}
+		problem = cmp.Or(problem, err)
+	}
+	return keys, problem
 }
 
 // IsKeyError reports whether a peer has a different key or rejected this one.

@@ -104,8 +104,17 @@ func (l Local) Value(name string) string {
 }
 
 // File returns a setting that names a file. If a relative name is not found, the node presumably runs in the directory of its settings.
-func (l Local) File(name string) string {
-	file := l.Value(name)
+func (l Local) File(name string) string { return l.locate(l.Value(name)) }
+
+// AcceptKeyFiles returns the files with the further keys that the node accepts. It finds each as File does.
+func (l Local) AcceptKeyFiles() (files []string) {
+	for _, file := range flagvalue.SplitList(l.Value("accept-key-files")) {
+		files = append(files, l.locate(file))
+	}
+	return files
+}
+
+func (l Local) locate(file string) string {
 	if _, err := os.Stat(file); err == nil || file == "" || filepath.IsAbs(file) {
 		return file
 	}

@@ -13,11 +13,9 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
-	"github.com/sessnode/sessnode/wire"
 )
 
 // FileSource is an export to import.
@@ -45,12 +43,12 @@ func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, so
 			from.size = info.Size()
 		}
 	}
-	key, err := decryptionKey(ctx, std, conn, source.KeyFile)
+	keys, err := decryptionKeys(ctx, std, conn, source.KeyFile)
 	if err != nil {
 		return err
 	}
 	begun := std.Waiting("waiting for the export to begin")
-	file, err := store.NewExportReader(from, key)
+	file, err := openWithAnyKey(from, keys)
 	begun()
 	if errors.Is(err, store.ErrExportKey) {
 		err = fmt.Errorf("%w: name the source cluster's key with -from-key-file", err)
@@ -66,7 +64,7 @@ func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, so
 	im := &importer{store: newRetryingStore(c), found: make(chan importJob)}
 	if source.Since != "" {
 		read := std.Waiting("reading " + source.Since)
-		im.since, err = readEarlierExport(ctx, source.Since, key, file, im.now)
+		im.since, err = readEarlierExport(ctx, source.Since, keys, file, im.now)
 		read()
 	}
 	if err != nil {
@@ -82,15 +80,6 @@ func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, so
 		im.warn(std.Err)
 	}
 	return im.finish(std.Out, asJSON, explain(err))
-}
-
-// decryptionKey reads the source cluster's key from the file from or, without one, uses the target cluster's key.
-func decryptionKey(ctx context.Context, std *display.Streams, conn remote.Flags, from string) (wire.Key, error) {
-	if from != "" {
-		return secret.ReadKeyFile(from)
-	}
-	key, err := remote.Key(ctx, std, conn)
-	return cmp.Or(key, wire.DevelopmentKey()), err
 }
 
 // countedReader counts the bytes of a file that are read.

@@ -30,7 +30,7 @@ var errBlocked = errors.New("the user is blocked here")
 // earlierExport is an export that the cluster has imported before. Only the goroutine that reads the later export uses it.
 type earlierExport struct {
 	name  string
-	key   wire.Key
+	keys  []wire.Key
 	begun time.Time
 	app   string // app is empty if the export has all applications.
 	// unmatched has the sessions that the later export has not shown yet: their Born.Clock, by the hash of their key.
@@ -39,8 +39,8 @@ type earlierExport struct {
 }
 
 // readEarlierExport reads the export that -since names, and checks that it began before the later one.
-func readEarlierExport(ctx context.Context, name string, key wire.Key, later *store.ExportReader, now func() replica.Instant) (*earlierExport, error) {
-	e := &earlierExport{name: name, key: key, unmatched: map[uint64]uint64{}}
+func readEarlierExport(ctx context.Context, name string, keys []wire.Key, later *store.ExportReader, now func() replica.Instant) (*earlierExport, error) {
+	e := &earlierExport{name: name, keys: keys, unmatched: map[uint64]uint64{}}
 	err := e.each(ctx, now, func(s *replica.Session) error {
 		e.unmatched[maphash.Comparable(keySeed, s.Key)] = s.Born.Clock
 		return nil
@@ -63,7 +63,7 @@ func (e *earlierExport) each(ctx context.Context, now func() replica.Instant, vi
 		return err
 	}
 	defer file.Close() // It was only read.
-	export, err := store.NewExportReader(file, e.key)
+	export, err := openWithAnyKey(file, e.keys)
 	if err != nil {
 		return err
 	}

@@ -86,7 +86,7 @@ func (s *side) load(export, since []byte) (string, error) {
 	if since != nil {
 		name := filepath.Join(s.t.TempDir(), "first.export")
 		s.ok(os.WriteFile(name, since, 0o600))
-		im.since, err = readEarlierExport(s.t.Context(), name, wire.DevelopmentKey(), file, im.now)
+		im.since, err = readEarlierExport(s.t.Context(), name, []wire.Key{wire.DevelopmentKey()}, file, im.now)
 		s.ok(err)
 	}
 	var warnings strings.Builder
