@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sessnode/sessnode/internal/cluster/unready"
 	"github.com/sessnode/sessnode/wire"
 )
 
@@ -47,14 +48,16 @@ func (c *Client) awaitLayout(ctx context.Context) error {
 	for _, addr := range c.conf.Nodes {
 		c.peers.get(addr)
 	}
+	stopAsking := c.askUnreadySeeds(ctx)
+	defer stopAsking()
 	for {
 		select {
 		case <-c.layout.ready:
 			return nil
 		case <-ctx.Done():
-			return c.dialError(ctx.Err())
+			return c.dialError(ctx.Err(), stopAsking())
 		case <-c.connChanged:
-			if err := c.dialError(nil); err.isPermanent() {
+			if err := c.dialError(nil, nil); err.isPermanent() {
 				return err
 			}
 		}
@@ -62,12 +65,15 @@ func (c *Client) awaitLayout(ctx context.Context) error {
 }
 
 // dialError collects why each seed has failed.
-func (c *Client) dialError(cause error) *DialError {
+func (c *Client) dialError(cause error, answers map[*wire.Conn]*unready.Error) *DialError {
 	e := &DialError{cause: cause, tried: c.conf.protocols()}
 	for _, addr := range c.conf.Nodes {
 		var why error
 		if p := c.peers.get(addr); p != nil {
 			why = p.failure()
+		}
+		if answer := answers[c.connWithoutLayout(addr)]; answer != nil {
+			why = answer
 		}
 		e.Nodes = append(e.Nodes, NodeError{Addr: addr, Err: why})
 	}
@@ -95,7 +101,12 @@ func (n NodeError) silent() bool {
 // Error names each node and its failure.
 func (e *DialError) Error() string {
 	var b strings.Builder
-	b.WriteString("client: no node answered")
+	_, isRunning := errors.AsType[*unready.Error](e)
+	if isRunning {
+		b.WriteString("client: no node is ready")
+	} else {
+		b.WriteString("client: no node answered")
+	}
 	for i, n := range e.Nodes {
 		sep := "; "
 		if i == 0 {
@@ -110,7 +121,7 @@ func (e *DialError) Error() string {
 	switch {
 	case slices.ContainsFunc(e.Nodes, NodeError.silent):
 		fmt.Fprintf(&b, ": check the address, that the machine is up, and that no firewall drops %s to that port", cmp.Or(e.tried, bothProtocols))
-	case !e.isPermanent():
+	case !e.isPermanent() && !isRunning:
 		b.WriteString(": is 'sessnode serve' running there?")
 	}
 	return b.String()

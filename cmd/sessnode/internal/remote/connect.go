@@ -19,6 +19,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
+	"github.com/sessnode/sessnode/internal/cluster/unready"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -37,7 +38,8 @@ type Flags struct {
 
 	local       credentials
 	localAccept []string // localAccept has the files of the further keys that this machine's node accepts.
-	hint        string   // see Hint
+	localAdmin  adminListener
+	hint        string // see Hint
 }
 
 // OnlyNode returns the node if exactly one is given, otherwise "".
@@ -122,7 +124,9 @@ func AppOf(conf client.Config) string {
 // DialConfig is client.Dial with the remedy in its error.
 func DialConfig(ctx context.Context, conf client.Config) (*client.Client, error) {
 	dialed, err := client.Dial(ctx, conf)
-	if ctx.Err() != nil {
+	_, isRunning := errors.AsType[*unready.Error](err)
+	hasReason := isRunning && errors.Is(err, context.DeadlineExceeded)
+	if ctx.Err() != nil && !hasReason {
 		if err == nil {
 			_ = dialed.Close() // the command was interrupted
 		}
@@ -169,6 +173,9 @@ func explainDial(err error, key wire.Key, own bool, timeout time.Duration) error
 		silent = silent && (n.Err == nil || errors.Is(n.Err, wire.ErrPeerSilent) || errors.Is(n.Err, context.DeadlineExceeded))
 		closed = closed && errors.Is(n.Err, wire.ErrPortClosed)
 		addrs, reasons = append(addrs, n.Addr), append(reasons, n.Addr+": "+why)
+	}
+	if _, isRunning := errors.AsType[*unready.Error](err); isRunning {
+		return exit.Explain(err, "%s", strings.Join(reasons, "; "))
 	}
 	if closed {
 		return exit.Explain(err, "no node answered within %v at %s: is one running there? Start one with 'sessnode serve', or name "+

@@ -60,6 +60,7 @@ func (c *Flags) useLocal(flags *flag.FlagSet, local settings.Local) {
 	} else if !hasNode && local.Problem != nil {
 		c.hint = "this machine's settings were not used: " + local.Problem.Error()
 	}
+	c.localAdmin = adminListenerOf(flags, local)
 	if hasCertificate || hasNode && hasKey {
 		return
 	}
@@ -112,7 +113,7 @@ func (c Flags) connectOnce(ctx context.Context) (*client.Client, client.Config, 
 		err = fmt.Errorf("%w; a key in accept-key-files was not used: %v", err, unread)
 	}
 	if err != nil && exit.Code(err) == exit.Network {
-		err = fmt.Errorf("%w%s", err, c.Hint())
+		err = c.explainSilence(ctx, err)
 	}
 	return dialed, conf, err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
+	"github.com/sessnode/sessnode/internal/cluster/unready"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/node"
 )
@@ -119,9 +120,12 @@ func (k *checker) check(ctx context.Context) (safety, error) {
 		attempt, cancel := context.WithTimeout(ctx, remote.TimeoutDefault) // client.Dial would try until the deadline of the whole wait
 		c, err := k.conn.Connect(attempt)
 		cancel()
+		_, isRunning := errors.AsType[*unready.Error](err)
 		switch {
 		case err != nil && exit.Code(err) != exit.Network:
 			return safety{}, err
+		case isRunning:
+			return safety{Waiting: display.ErrorLine(err)}, nil
 		case err != nil:
 			return safety{Waiting: "no node answers at " + k.conn.Nodes + remedy(k.conn)}, nil
 		}
