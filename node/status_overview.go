@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/warning"
+	"github.com/sessnode/sessnode/internal/cluster/verdict"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -27,14 +27,12 @@ const (
 	memberMissing  memberState = "missing" // memberMissing means that the member has a MissingStatus.
 )
 
-// problemsListedMax bounds the problems in an overview.
-const problemsListedMax = 50
-
 // overview summarizes all members. Its JSON form is the part "cluster" of the console.
 type overview struct {
-	Members      []memberOverview `json:"members"` // Members is sorted by name.
-	Problems     []problem        `json:"problems"`
-	MoreProblems int              `json:"more_problems,omitempty"` // MoreProblems counts the warnings that are not listed.
+	Members      []memberOverview  `json:"members"` // Members is sorted by name.
+	Verdict      verdict.Verdict   `json:"verdict"`
+	Problems     []verdict.Problem `json:"problems"`
+	MoreProblems int               `json:"more_problems,omitempty"` // MoreProblems counts the warnings that are not listed.
 
 	// Sessions and Groups add up the primary slots of the members that have answered and are not Older. They are exact if
 	// CountedSlots equals Slots and none Overlaps, which a slot can while it changes its primary.
@@ -45,12 +43,6 @@ type overview struct {
 	CountedSlots  int           `json:"counted_slots"`
 	Slots         int           `json:"slots"`
 	Overlaps      bool          `json:"overlaps,omitempty"` // Overlaps means that two members have counted the same slot.
-}
-
-// problem is a warning, and the members that report it or that it is about.
-type problem struct {
-	Text    string   `json:"text"`
-	Members []string `json:"members"`
 }
 
 type appOverview struct {
@@ -88,14 +80,11 @@ type linksOverview struct {
 // overviewOf summarizes the reports of all members. The first is this node's.
 func overviewOf(reports []memberReport) overview {
 	own := reports[0].status
-	o := overview{Slots: own.Slots.Total, Problems: []problem{}, Groups: []GroupStatus{}}
+	o := overview{Slots: own.Slots.Total, Groups: []GroupStatus{}}
 	slices.SortStableFunc(reports, func(a, b memberReport) int { return strings.Compare(a.name, b.name) })
+	found := findingsOf(reports)
+	o.Verdict, o.Problems, o.MoreProblems = found.Verdict(), found.Problems, found.Unlisted
 	var counts []*ApplicationsStatus
-	for _, r := range reports {
-		if r.state == memberSilent { // first, because it explains why other figures are missing
-			o.addProblem(r.name, "no answer to this node, so its figures are missing: check its process and the network to it")
-		}
-	}
 	for _, r := range reports {
 		m := memberOverview{Name: r.name, State: r.state}
 		m.SetAside = slices.ContainsFunc(own.Members, func(seen MemberStatus) bool { return seen.SetAside && seen.Name == r.name })
@@ -105,9 +94,6 @@ func overviewOf(reports []memberReport) overview {
 			m.Boot, m.Pulse = s.Boot, r.pulse
 			if !m.Older {
 				m.Links, counts = linksOf(s), append(counts, &s.Applications)
-			}
-			for _, text := range problemsOf(s) {
-				o.addProblem(r.name, text)
 			}
 			for _, g := range s.Groups {
 				o.addGroup(g)
@@ -120,27 +106,25 @@ func overviewOf(reports []memberReport) overview {
 	return o
 }
 
-// problemsOf returns a member's warnings, and the states that have an alert but no warning.
-func problemsOf(s *Status) (all []string) {
-	if !s.Ready {
-		all = append(all, "not ready: "+s.Reason)
+func findingsOf(reports []memberReport) verdict.Findings {
+	found := verdict.Findings{Problems: []verdict.Problem{}}
+	for _, r := range reports {
+		switch r.state {
+		case memberSilent: // These come first, because they explain why other figures are missing.
+			found.AddSilent(r.name)
+		case memberAwaited, memberMissing:
+			found.Awaited++
+		}
 	}
-	if d := s.Store; d != nil && d.FreeBytes < d.UsedBytes {
-		all = append(all, warning.DiskShort.With().Text)
+	for _, r := range reports {
+		if s := r.status; s != nil {
+			disk := cmp.Or(s.Store, &StoreStatus{})
+			found.AddAnswer(verdict.Answer{
+				Member: r.name, IsReady: s.Ready, Reason: s.Reason, Warnings: s.Warnings, DiskUsedBytes: disk.UsedBytes, DiskFreeBytes: disk.FreeBytes,
+			})
+		}
 	}
-	return append(all, s.Warnings...)
-}
-
-func (o *overview) addProblem(member, text string) {
-	i := slices.IndexFunc(o.Problems, func(p problem) bool { return p.Text == text })
-	switch {
-	case i >= 0:
-		o.Problems[i].Members = append(o.Problems[i].Members, member)
-	case len(o.Problems) < problemsListedMax:
-		o.Problems = append(o.Problems, problem{text, []string{member}})
-	default:
-		o.MoreProblems++
-	}
+	return found
 }
 
 func (o *overview) addGroup(part GroupStatus) {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/cluster/verdict"
 )
 
 // answering is the report of a ready member in a cluster of 64 slots. fields are those of its status, in JSON.
@@ -39,10 +41,11 @@ func TestOverviewAddsUpWhatMembersReport(t *testing.T) {
 			{Name: "d", State: memberSilent},
 			{Name: "old", State: memberAnswered, Older: true, Ready: true, Memory: &MemoryStatus{UsedBytes: 8}},
 		},
-		Problems: []problem{
-			{"no answer to this node, so its figures are missing: check its process and the network to it", []string{"d"}},
-			{"not ready: is draining", []string{"a"}},
-			{"shared", []string{"a", "b"}},
+		Verdict: verdict.Verdict{Level: "warn", Text: "3 problems need attention"},
+		Problems: []verdict.Problem{
+			{Text: "no answer to this node, so its figures are missing: check its process and the network to it", Members: []string{"d"}},
+			{Text: "not ready: is draining", Members: []string{"a"}},
+			{Text: "shared", Members: []string{"a", "b"}},
 		},
 		Sessions: 17, OtherSessions: 4, CountedSlots: 24, Slots: 64, Overlaps: true, // slots 0 to 15; 8, and 16 to 23
 		Applications: []appOverview{{AppSessions{"shop", 12}, false, &shopQuota}, {AppSessions{"blog", 1}, true, &otherQuota}},
@@ -55,11 +58,11 @@ func TestOverviewAddsUpWhatMembersReport(t *testing.T) {
 
 func TestOverviewListsFewProblems(t *testing.T) {
 	r := answering(t, "a", `"store": {"used_bytes": 2, "free_bytes": 1}`)
-	for i := range problemsListedMax + 2 {
+	for i := range verdict.ListedMax + 2 {
 		r.status.Warnings = append(r.status.Warnings, fmt.Sprint(i))
 	}
-	if o := overviewOf([]memberReport{r}); len(o.Problems) != problemsListedMax || o.MoreProblems != 3 {
-		t.Errorf("got %d problems and %d more, want %d and 3, with the disk", len(o.Problems), o.MoreProblems, problemsListedMax)
+	if o := overviewOf([]memberReport{r}); len(o.Problems) != verdict.ListedMax || o.MoreProblems != 3 {
+		t.Errorf("got %d problems and %d more, want %d and 3, with the disk", len(o.Problems), o.MoreProblems, verdict.ListedMax)
 	}
 }
 

@@ -19,6 +19,7 @@ const memory = { used_bytes: 950e6, limit_bytes: 1e9 };
 const cluster = {
   slots: 96, counted_slots: 32, sessions: 1234570, other_sessions: 2,
   applications: [{ app: "W".repeat(64), sessions: 1234567, quota_used: 0.97 }, { app: "<b>shop</b>\u202e", sessions: 1 }],
+  verdict: { level: "warn", text: "1 problem needs attention" },
   problems: [{ text: `<i>${names[2]}</i> is missing`, members: names }],
   groups: ["W".repeat(64), "<b>shop</b>"].map((app) => ({
     app, group: long("audit"), events: 1200, bytes: 345000, age_seconds: 420, dropped: 7, contents_dropped: 8, warnings: ["old"],

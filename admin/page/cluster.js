@@ -37,11 +37,8 @@ const namesOf = (members) => listOf(members.map((m) => m.name));
 const without = (members) => (members.length ? `without ${namesOf(members)}` : "");
 
 function verdictOf(c) {
-  const problems = c.problems.length + (c.more_problems ?? 0);
   if (isOutdated) return ["bad", "Unknown: this node does not answer"];
-  if (problems > 0) return ["warn", `${count(problems, "problem needs", "problems need")} attention`];
-  if (unanswered(c).length > 0) return ["", `Waiting for ${namesOf(unanswered(c))}`];
-  return ["good", "Everything is fine"];
+  return [c.verdict.level, c.verdict.text];
 }
 
 function showVerdict() {

@@ -2,7 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
@@ -15,6 +18,8 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/report"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/waitsafe"
+	"github.com/sessnode/sessnode/internal/cluster/unready"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -30,15 +35,17 @@ func statusCommand(std *display.Streams) *ffcli.Command {
 		ShortHelp:  "show the cluster as one node sees it: members, slots, missing copies",
 		LongHelp: `The command needs the cluster key; a client key is not enough. Flags may also be given as SESSNODE_NODE and so on.
 
+The first line is the verdict on all members, as in the console. It does not change the exit code.
+
 RTT, LOSS and RECONNECTS describe the link from the queried node to each member: the round-trip time, the packet loss in
 the last 30 s, and how often a lost connection was replaced. "at home" counts the slots that are on their preferred
 replicas. "since start" counts events on the queried node, such as lost slots. With -watch, the command also estimates
 how long rebalancing will take.
 
-If there are consumer groups, it asks all members and adds up their backlogs. DROPPED and WITHOUT CONTENTS count events
+If there are consumer groups, it adds up the backlogs of all members. DROPPED and WITHOUT CONTENTS count events
 since each member started.
 
-To query all members, use 'sessnode members' (versions and load), 'sessnode slots' or 'sessnode top' (hot sessions).
+For details on each member, use 'sessnode members' (versions and load), 'sessnode slots' or 'sessnode top' (hot sessions).
 
 Use -wait-safe for rolling restarts and upgrades. It exits with 0 as soon as any one node can be stopped without losing
 sessions or leaving a slot without a copy: all members answer and see the same members, all slots have their backups,
@@ -63,6 +70,9 @@ EXAMPLE
 			return errWatchJSON
 		}
 		c, err := remote.Dial(ctx, std, conn)
+		if waiting, ok := errors.AsType[*unready.Error](err); ok && waiting.Status != nil && !asJSON {
+			return errors.Join(err, clusterStatus{document: waiting.Status}.print(std.Out, new(report.ETA)))
+		}
 		if err != nil {
 			return err
 		}
@@ -71,38 +81,61 @@ EXAMPLE
 			return watchStatus(ctx, std, c, conn.OnlyNode())
 		}
 		asked := std.Waiting("asking " + conn.Nodes)
-		document, err := statusWithGroups(ctx, c, conn.OnlyNode())
+		status, err := askStatus(ctx, c, conn.OnlyNode(), !asJSON)
 		asked()
 		if err != nil {
 			return err
 		}
-		return report.PrintStatus(std.Out, document, asJSON)
+		if asJSON {
+			return report.PrintStatus(std.Out, status.document, asJSON)
+		}
+		return status.print(std.Out, new(report.ETA))
 	})
 }
 
-// statusWithGroups returns a node's status, with the backlogs of consumer groups added up over all members. Without an
-// address it is the status of the first node that answers.
-func statusWithGroups(ctx context.Context, c *client.Client, addr string) ([]byte, error) {
+// clusterStatus is what the command has learned.
+type clusterStatus struct {
+	document []byte        // document is one node's status, with the backlogs of consumer groups added up over all members.
+	members  []node.Status // members has the answers of all members, for the verdict.
+}
+
+// askStatus asks the node at addr, or else the first that answers. It asks the other members only for the verdict or the backlogs.
+func askStatus(ctx context.Context, c *client.Client, addr string, needsVerdict bool) (s clusterStatus, err error) {
 	document, err := c.Status(ctx, addr)
 	if err != nil {
-		return nil, err
+		return s, err
 	}
-	return report.WithClusterGroups(document, func() []node.Status {
+	askMembers := sync.OnceValue(func() []node.Status {
 		ctx, cancel := context.WithTimeout(ctx, remote.PollTimeout)
 		defer cancel()
 		return remote.Values(remote.AskAll[node.Status](ctx, c, "status", ""))
 	})
+	if needsVerdict {
+		s.members = askMembers()
+	}
+	s.document, err = report.WithClusterGroups(document, askMembers)
+	return s, err
 }
 
-// watchStatus shows a node's status until ctx is done, over one connection.
+func (s clusterStatus) print(w io.Writer, seen *report.ETA) error {
+	var own node.Status
+	if err := exactjson.UnmarshalWire(s.document, &own); err != nil {
+		return fmt.Errorf("status: invalid response from the node: %w", err)
+	}
+	report.PrintVerdict(w, own, s.members)
+	fmt.Fprintln(w)
+	return report.PrintStatusText(w, s.document, seen)
+}
+
+// watchStatus shows a node's status until ctx is done, with one client.
 func watchStatus(ctx context.Context, std *display.Streams, c *client.Client, addr string) error {
 	var seen report.ETA
 	return std.Watch(ctx, func(ctx context.Context, w io.Writer) error {
-		document, err := statusWithGroups(ctx, c, addr)
+		status, err := askStatus(ctx, c, addr, true)
 		if err != nil {
 			return err
 		}
-		return report.PrintStatusText(w, document, &seen)
+		return status.print(w, &seen)
 	})
 }
 
