@@ -8,6 +8,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/warning"
 	"github.com/sessnode/sessnode/replica"
+	"github.com/sessnode/sessnode/wire"
 )
 
 // ApplicationsStatus counts the sessions in the slots of which one node is primary, so the sum over all members has each session once.
@@ -71,6 +72,21 @@ func (n *Node) applications() ApplicationsStatus {
 	listed, rest := largestApps(tally)
 	s.Sessions, s.OtherSessions, s.Quotas = listed, s.OtherSessions+rest, n.quotas()
 	return s
+}
+
+// applicationsAnswer is the part of Status that says which applications have sessions.
+type applicationsAnswer struct {
+	Applications ApplicationsStatus `json:"applications"`
+}
+
+// applicationsFor answers the admin command "applications". A peer learns nothing about an application that its key does not open.
+func (n *Node) applicationsFor(peer wire.Peer) (a applicationsAnswer) {
+	all := n.applications()
+	a.Applications.Sessions = slices.DeleteFunc(all.Sessions, func(s AppSessions) bool { return !peer.Opens(s.App) })
+	if all.OtherSessions == 0 { // Otherwise an application may have sessions without being listed.
+		a.Applications.SlotBits = all.SlotBits
+	}
+	return a
 }
 
 // largestApps returns the largest applications of a tally, and the sessions of the rest.

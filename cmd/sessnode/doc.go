@@ -18,6 +18,7 @@
 //	remote                connects to a cluster and queries its members
 //	report, waitsafe      the output of status, get and events; status -wait-safe
 //	transfer              export and import
+//	appcheck              notices a proxy or an import in the wrong application
 //	demo, shop            the demo and its example application
 //	chaoscmd              the subcommands of chaos
 //

@@ -11,6 +11,7 @@ import (
 	"github.com/peterbourgon/ff/v3/ffcli"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/appcheck"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
@@ -124,6 +125,9 @@ func (s clusterStatus) print(w io.Writer, seen *report.ETA) error {
 	}
 	report.PrintVerdict(w, own, s.members)
 	fmt.Fprintln(w)
+	if line := appcheck.UsageOf(s.members, own.Slots.Total).StatusLine(); line != "" {
+		fmt.Fprintln(w, line)
+	}
 	return report.PrintStatusText(w, s.document, seen)
 }
 

@@ -35,6 +35,8 @@ type Flags struct {
 	Accept  flagvalue.FileList
 	tls     secret.TLSFiles
 	Timeout time.Duration
+	// LocalApp is the application that the settings name, if they are a proxy's. Commands do not take it for App.
+	LocalApp string
 
 	local       credentials
 	localAccept []string // localAccept has the files of the further keys that this machine's node accepts.

@@ -60,6 +60,7 @@ func (c *Flags) useLocal(flags *flag.FlagSet, local settings.Local) {
 	} else if !hasNode && local.Problem != nil {
 		c.hint = "this machine's settings were not used: " + local.Problem.Error()
 	}
+	c.LocalApp = local.Value("app")
 	c.localAdmin = adminListenerOf(flags, local)
 	if hasCertificate || hasNode && hasKey {
 		return

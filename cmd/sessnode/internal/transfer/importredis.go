@@ -14,7 +14,6 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
-	"github.com/sessnode/sessnode/internal/session/directory"
 	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -33,7 +32,7 @@ func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, s
 		return err
 	}
 	defer from.Close()
-	c, err := remote.Dial(ctx, std, conn)
+	c, conf, err := remote.DialWithConfig(ctx, std, conn)
 	if err != nil {
 		return err
 	}
@@ -42,7 +41,7 @@ func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, s
 	if err != nil {
 		return err
 	}
-	warnOfOtherApps(ctx, std, c, conn.App != "")
+	warnOfOtherApps(ctx, std, c, conf, conn.LocalApp)
 	var tally importTally
 	database := databaseOf(source.URL)
 	tally.into(c.App(), database)
@@ -107,30 +106,4 @@ func databaseOf(address string) int {
 	}
 	database, _ := strconv.Atoi(text) // 0 if the URL names none
 	return database
-}
-
-// otherAppsShown bounds the applications that a warning names.
-const otherAppsShown = 5
-
-// warnOfOtherApps warns if the sessions in the cluster suggest that the import is meant for another application than the client's. That is
-// so if others have sessions, unless the operator has chosen an application that has some too.
-func warnOfOtherApps(ctx context.Context, std *display.Streams, c *client.Client, isChosen bool) {
-	asked := std.Waiting("asking for the applications")
-	r, _, _ := directory.Search(ctx, c, directory.Query{AppsOnly: true}, 0) // the import does not depend on this hint
-	asked()
-	var others []string
-	for _, app := range r.Apps {
-		if string(app.Name) != c.App() {
-			others = append(others, display.Quote(string(app.Name)))
-		} else if isChosen {
-			return
-		}
-	}
-	if len(others) > otherAppsShown {
-		others = append(others[:otherAppsShown], "and more")
-	}
-	if len(others) > 0 {
-		fmt.Fprintf(std.Err, "WARNING: the keys go into application %s, but the cluster has sessions of %s: a proxy or client reads only the "+
-			"application of its key, so if that is another, import again with -app\n", display.Quote(c.App()), strings.Join(others, ", "))
-	}
 }
