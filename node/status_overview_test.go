@@ -3,6 +3,7 @@ package node
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -70,6 +71,15 @@ func TestRedisClientsWarning(t *testing.T) {
 	for r, want := range map[RedisStatus]int{{}: 0, {Clients: 8999, ClientsLimit: 10_000}: 0, {Clients: 9000, ClientsLimit: 10_000}: 1} {
 		if got := warnings(&Status{Redis: r}); len(got) != want {
 			t.Errorf("%+v: got %q, want %d warnings", r, got, want)
+		}
+	}
+}
+
+func TestRefusedCertificateIsNotBlamedOnTheNetwork(t *testing.T) {
+	for kind, want := range map[string]string{"certificate": "replace the certificate", "one_way": "repair the network"} {
+		r := answering(t, "a", `"members": [{"name": "a"}], "missing": [{"name": "b"}], "network_problems": [{"kind": "`+kind+`", "peers": ["b"]}]`)
+		if got := reducedWarning(r.status).Text; !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q in it", kind, got, want)
 		}
 	}
 }
