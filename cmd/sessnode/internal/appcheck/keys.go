@@ -2,9 +2,9 @@ package appcheck
 
 import (
 	"cmp"
-	"fmt"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/warning"
 )
 
 // KeyWarnings warns if an accepted key selects another application than the main key, so that a key rotation changes the application.
@@ -16,8 +16,7 @@ func KeyWarnings(conf client.Config) []string {
 	used := cmp.Or(conf.Key.App(), client.AppDefault)
 	for _, key := range conf.Accept {
 		if other := cmp.Or(key.App(), client.AppDefault); other != used {
-			return []string{fmt.Sprintf("the main key selects the application %q, but an accepted key selects %q, so a rotation between them "+
-				"logs all users out: derive both keys with the same -app, or name the right application with -app", used, other)}
+			return []string{warning.KeysDiffer.With(used, other).Text}
 		}
 	}
 	return nil
