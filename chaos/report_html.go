@@ -156,11 +156,12 @@ func (r rect) Short() string {
 }
 
 var page = template.Must(template.New("report").Funcs(template.FuncMap{
-	"seconds": func(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) },
-	"gap":     gapText,
-	"exempt":  exemptText,
-	"effect":  func(f history.Fault) string { return effectOf(&f) },
-	"list":    func(names []string) string { return strings.Join(names, ", ") },
+	"seconds":   func(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) },
+	"gap":       gapText,
+	"discarded": (*Result).discardedText,
+	"exempt":    exemptText,
+	"effect":    func(f history.Fault) string { return effectOf(&f) },
+	"list":      func(names []string) string { return strings.Join(names, ", ") },
 	"share": func(part, whole int) string {
 		return fmt.Sprintf("%.2f %%", 100*float64(part)/float64(max(whole, 1)))
 	},

@@ -15,6 +15,7 @@ code, pre { font: 12px/1.4 ui-monospace, monospace } details { margin: .4em 0 } 
 <p><strong>{{.Summary}}</strong></p>
 <p class="note">{{.Run.Version}}, {{.Run.Nodes}} nodes{{if .Network}} on the network “{{.Network}}”{{end}}, begun {{.Run.Began.Format "2006-01-02 15:04:05 MST"}};
 {{.Operations}} operations in {{seconds .Run.Length}}.</p>
+{{with discarded .Result}}<p><a href="#discarded">{{.}}</a></p>{{end}}
 {{range .Caveats}}<p class="undecided">{{.}}</p>{{end}}
 
 <h2>Faults over throughput and latency</h2>
@@ -47,6 +48,12 @@ code, pre { font: 12px/1.4 ui-monospace, monospace } details { margin: .4em 0 } 
 <table><tr><th>Workload<th>Requests<th>Answered<th>Longest gap of a session</tr>
 {{range .Availability.Workloads}}<tr><td>{{.Workload}}<td>{{.Asked}}<td>{{share .Answered .Asked}}<td>{{gap .Longest}}{{if .Longest.Session}} from {{seconds .Longest.From}}{{end}}</tr>
 {{end}}</table>
+{{if discarded .Result}}<h2 id="discarded">Discarded writes</h2>
+<p class="note">These writes lost when the sides of a partition merged. G5 allows that if the nodes list them. To prevent it, use <code>-split guard</code>.</p>
+{{range .Unlisted}}<p class="undecided">There may be more: {{.}}.</p>{{end}}
+<table><tr><th>Session<th>Attribute<th>Discarded stamp<th>Kept stamp<th>Reason<th>Listed by</tr>
+{{range .Discarded}}<tr><td><code>{{.Session}}</code><td>{{.Attr}}<td><code>{{.Lost}}</code><td><code>{{.Kept}}</code><td>{{.Why}}<td>{{.Node}}</tr>
+{{end}}</table>{{end}}
 {{if .Schedule}}<h2>Schedule</h2><pre>{{range .Schedule}}{{.}}
 {{end}}</pre>{{end}}
 </html>

@@ -25,6 +25,7 @@ func (r *Result) Print(w io.Writer) error {
 	for _, v := range r.Verdicts {
 		printDetails(w, &v)
 	}
+	r.printDiscarded(w)
 	r.printCaveats(w)
 	_, err := fmt.Fprintln(w, r.Summary())
 	return err

@@ -39,6 +39,11 @@ type Result struct {
 	Took         time.Duration      `json:"took"`
 	Logs         string             `json:"logs,omitempty"` // directory of the nodes' logs, if they were kept
 
+	// Discarded has the writes that lost when the sides of a partition merged. They violate no guarantee, because the nodes list them.
+	Discarded []history.Conflict `json:"discarded,omitempty"`
+	// Unlisted has the reasons why Discarded may be incomplete.
+	Unlisted []string `json:"unlisted,omitempty"`
+
 	history *history.History
 }
 
@@ -69,7 +74,7 @@ func JudgeHistory(h *history.History, l check.Limits) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Result{Run: h.Run, Verdicts: j.All(), Availability: j.Availability(), history: h}, nil
+	return &Result{Run: h.Run, Verdicts: j.All(), Availability: j.Availability(), Discarded: h.Conflicts, Unlisted: unlistedOf(h), history: h}, nil
 }
 
 // Save writes history, verdicts, schedule and report into a directory.

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sessnode/sessnode/chaos/check"
 	"github.com/sessnode/sessnode/chaos/history"
 	"github.com/sessnode/sessnode/chaos/lab"
 	"github.com/sessnode/sessnode/client"
@@ -250,15 +249,18 @@ func (s *runState) judge(o Options, network string, failovers int) (*Result, err
 	h.Run.Failovers, h.Run.Stalled = failovers, s.stalls.longest >= o.Lease
 	s.say("%7.1fs  checking %d operations, %d faults, %d partitions, %d conflicts, %d final reads", s.now().Seconds(),
 		len(h.Operations), len(h.Faults), len(h.Splits), len(h.Conflicts), len(h.Finals))
-	j, err := check.New(h, o.Limits)
+	r, err := JudgeHistory(h, o.Limits)
 	if err != nil {
 		return nil, err
 	}
-	return &Result{
-		Run: h.Run, Network: network, Schedule: o.Schedule, Verdicts: j.All(), Availability: j.Availability(),
-		Troubles: s.troubles, Skipped: s.skipped, CutAnswers: s.recorder.CutAnswers(),
-		Stalls: s.stalls.count, Stalled: s.stalls.longest, history: h,
-	}, nil
+	r.Network = network
+	r.Schedule = o.Schedule
+	r.Troubles = s.troubles
+	r.Skipped = s.skipped
+	r.CutAnswers = s.recorder.CutAnswers()
+	r.Stalls = s.stalls.count
+	r.Stalled = s.stalls.longest
+	return r, nil
 }
 
 // lateLimit is how much longer the load may continue for faults that started late.

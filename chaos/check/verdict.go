@@ -30,7 +30,7 @@ const (
 
 var titles = map[Guarantee]string{
 	G1: "honest acknowledgement", G2: "a destroyed session stays destroyed", G3: "fencing", G4: "per-session order",
-	G5: "heal without loss", G6: "exactly once", G9: "expiry", G12: "rejoin", G13: "one host's trouble stays there",
+	G5: "healing loses nothing silently", G6: "exactly once", G9: "expiry", G12: "rejoin", G13: "one host's trouble stays there",
 	G14: "logging a user out is final", G15: "a user's limit holds", E1: "every end has its event", E3: "a watch misses no end",
 }
 
