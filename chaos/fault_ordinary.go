@@ -48,7 +48,7 @@ func (s Schedule) checkNoRoute(i int, lease time.Duration) error {
 func (o Options) checkSwitch() error {
 	const remedy = "use network namespaces, which need Linux and root"
 	if o.Transport == TransportTCP {
-		return fmt.Errorf("%w: the switch carries no TCP: %s", ErrOptions, remedy)
+		return fmt.Errorf("%w: the switch carries no TCP for the clients of a run: %s", ErrOptions, remedy)
 	}
 	s := o.Schedule
 	i := slices.IndexFunc(s, func(step Step) bool { return step.Kind == EgressDrop || step.Kind == NoRoute || step.ICMP })

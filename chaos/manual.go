@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +29,11 @@ type KeepOptions struct {
 	Network string // default NetworkAuto
 	Discs   bool   // nodes persist sessions, on disks that support faults if the machine and user allow it
 	Archive bool   // nodes have an archive too; implies Discs
+
+	// Flags are passed to every node, such as -split=guard. They must not set names, addresses, keys or directories.
+	Flags []string
+	// Redis is the address of a Redis proxy that the lab runs for applications on this machine. By default there is none.
+	Redis string
 
 	Ready func(Shown)                      // called when the cluster is up
 	Say   func(format string, args ...any) // receives the log, a line at a time; not called concurrently
@@ -73,6 +79,9 @@ func Keep(ctx context.Context, o KeepOptions) (err error) {
 	defer close(k.over)
 	line.Serve(k.handle)
 	common.Say("starting %d nodes on the network %q", common.Nodes, network)
+	if len(o.Flags) > 0 {
+		common.Say("their settings are %q", o.Flags)
+	}
 	z := zoning{zones: o.Zones, nodes: common.Nodes}
 	for _, zone := range zoneNames(z.zones) {
 		common.Say("%s has %s", zone, strings.Join(z.nodesIn(zone), ", "))
@@ -81,11 +90,19 @@ func Keep(ctx context.Context, o KeepOptions) (err error) {
 	if o.Discs || o.Archive {
 		need = bestDisks
 	}
-	c, err := startCluster(ctx, nil, l, labDir, o.Binary, z, need, o.Archive, false, nil)
+	c, err := startCluster(ctx, nil, l, labDir, o.Binary, z, need, o.Archive, false, nil, slices.Clone(o.Flags)...)
 	if err != nil {
 		return fmt.Errorf("start the cluster: %w", err)
 	}
 	defer c.End()
+	if o.Redis != "" {
+		proxy, err := c.startProxy(ctx, o.Binary, o.Redis)
+		if err != nil {
+			return fmt.Errorf("start the Redis proxy: %w", err)
+		}
+		defer proxy.Retire()
+		k.proxyAddr = o.Redis
+	}
 	began := time.Now()
 	k.runState = &runState{cluster: c, clients: []string{lab.Strangers}, say: common.Say, now: func() time.Duration { return time.Since(began) }}
 	if o.Ready != nil {

@@ -19,6 +19,7 @@ type manualLab struct {
 	name, network string
 	dir           string
 	pid           int
+	proxyAddr     string        // proxyAddr is set before up is closed, if the lab has a Redis proxy.
 	up            chan struct{} // closed when the cluster is up
 	over          chan struct{} // closed when the lab ends
 	turn          chan struct{} // holds a value while an order runs: a mutex with a timeout

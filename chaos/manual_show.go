@@ -21,6 +21,7 @@ type Shown struct {
 	Nodes   []ShownNode  `json:"nodes"`
 	Faults  []ShownFault `json:"faults"`            // active faults, oldest first; never nil
 	Lacking string       `json:"lacking,omitempty"` // why the nodes are not one cluster with all copies
+	Redis   string       `json:"redis,omitempty"`   // Redis is the address of the lab's proxy, if it has one.
 }
 
 // Addresses returns the nodes' addresses, as -node and client.Config.Nodes take them.
@@ -66,7 +67,7 @@ type ShownFault struct {
 
 // show returns the state of the lab.
 func (k *manualLab) show(ctx context.Context) Shown {
-	s := Shown{Name: k.name, PID: k.pid, Network: k.network, Dir: k.dir, KeyFile: k.keyFile(), Faults: []ShownFault{}}
+	s := Shown{Name: k.name, PID: k.pid, Network: k.network, Dir: k.dir, KeyFile: k.keyFile(), Redis: k.proxyAddr, Faults: []ShownFault{}}
 	for _, f := range k.activeFaults() {
 		s.Faults = append(s.Faults, f.shown())
 	}

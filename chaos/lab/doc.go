@@ -3,7 +3,7 @@
 //
 // A [Lab] uses one of two networks. [NewNamespaced], on Linux as root, gives each host a network namespace with a veth pair to a bridge;
 // faults affect both UDP and TCP. [NewSwitched] needs no privileges: an in-process switch forwards datagrams between loopback sockets, and
-// each host sees the others at addresses of the switch.
+// each host sees the others at addresses of the switch. It also forwards the TCP connections of other processes to the hosts.
 //
 // A fault starts and ends on all its links at once. It is in effect when the call returns, except for a packet being forwarded at that
 // moment. Only [EgressDrop] and [NoRoute] give the sender an error; they and [Rebind] start on one host after another. Each fault counts

@@ -47,6 +47,20 @@ func (ls *linkTable) transmit(link Link, packet []byte, send func([]byte)) (mtu 
 	return 0
 }
 
+// schedule decides what happens to a packet that the caller delivers itself.
+func (ls *linkTable) schedule(link Link, sizeBytes int) delivery {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	return ls.state(link).schedule(time.Now(), sizeBytes, rand.Float64)
+}
+
+// dropIfCut reports whether a link is cut, and counts a packet if so.
+func (ls *linkTable) dropIfCut(link Link) bool {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	return ls.state(link).dropIfCut()
+}
+
 // needsRelay reports whether the rules of a link do more than drop packets.
 func (ls *linkTable) needsRelay(link Link) bool {
 	ls.mu.Lock()

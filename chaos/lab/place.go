@@ -45,7 +45,7 @@ func (p *Place) House(c *child.Process) { c.Within = p.endpoint.within }
 // Close it.
 func (p *Place) Open(addr string) (net.PacketConn, error) { return p.endpoint.open(addr) }
 
-// Dial opens a TCP connection of this process from the host to ip:port. ErrUnsupported: the switch carries no TCP.
+// Dial opens a TCP connection of this process from the host to ip:port. ErrUnsupported: the switch carries TCP only for [Strangers].
 func (p *Place) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	to, err := netip.ParseAddrPort(addr)
 	if err != nil {

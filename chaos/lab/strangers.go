@@ -30,7 +30,7 @@ func (s *udpSwitch) addStranger(from netip.AddrPort) (*port, error) {
 	if err := s.expireStrangers(); err != nil {
 		return nil, err
 	}
-	return s.openPort(Strangers, from, false)
+	return s.openPort(Strangers, from, clientPort)
 }
 
 // expireStrangers closes the ports of strangers that were idle for strangersIdle. ErrFull: there are too many others.

@@ -33,10 +33,11 @@ const (
 // A port stays open when nothing listens behind it, so a killed process is silent, as with an unplugged cable. If the port were closed,
 // the kernel would refuse the datagrams of all senders, including those that are cut off.
 //
-// It owns a goroutine for each port and that of its links; close joins them.
+// It owns a goroutine for each port and that of its links, and a tcpPort for each host; close joins them.
 type udpSwitch struct {
 	links   *linkTable
 	readers sync.WaitGroup
+	stopTCP []func() // stopTCP ends the hosts' TCP ports. The lab's mutex guards it.
 
 	mu          sync.Mutex               // guards what follows; never held across I/O, except to close a port
 	ports       map[netip.AddrPort]*port // by listen address
@@ -60,8 +61,8 @@ type port struct {
 func (p *port) close() error { return errors.Join(p.socket.Close(), p.rebind(nil)) }
 
 // NewSwitched returns a lab that needs no privileges and runs on any operating system: hosts are ports of a UDP switch on 127.0.0.1. It
-// carries no TCP, and cannot apply the faults that need the sender's kernel: EgressDrop, NoRoute and an MTU with ICMP. It has one host
-// from the start, [Strangers]. The caller must Close it.
+// cannot apply the faults that need the sender's kernel: EgressDrop, NoRoute and an MTU with ICMP. It has one host from the start,
+// [Strangers], and only that host can open TCP connections. MTU and Rebind do not affect them. The caller must Close it.
 func NewSwitched() (*Lab, error) {
 	s := &udpSwitch{links: newLinkTable(0), ports: make(map[netip.AddrPort]*port)}
 	return newLab(s, Strangers), nil
@@ -84,7 +85,7 @@ func (l *Lab) Traffic() Traffic {
 }
 
 func (s *udpSwitch) add(name string) (endpoint, error) {
-	free, err := child.FreeAddrs(1)
+	free, err := child.FreeAddrs(2)
 	if err != nil {
 		return nil, err
 	}
@@ -92,10 +93,19 @@ func (s *udpSwitch) add(name string) (endpoint, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.openPort(name, listenAddr, true)
+	advertised, err := netip.ParseAddrPort(free[1])
 	if err != nil {
 		return nil, err
 	}
+	p, err := s.openPort(name, listenAddr, advertised.Port())
+	if err != nil {
+		return nil, err
+	}
+	stop, err := openTCPPort(s.links, p)
+	if err != nil {
+		return nil, errors.Join(err, s.closePort(p))
+	}
+	s.stopTCP = append(s.stopTCP, stop)
 	return &switchPlace{s, p}, nil
 }
 
@@ -138,18 +148,24 @@ func (s *udpSwitch) close() error {
 	}
 	clear(s.ports)
 	s.mu.Unlock()
+	for _, stop := range s.stopTCP {
+		stop()
+	}
 	s.links.close()
 	s.readers.Wait()
 	return errors.Join(errs...)
 }
 
-// openPort opens a port for a listen address.
-func (s *udpSwitch) openPort(place string, listenAddr netip.AddrPort, isNode bool) (*port, error) {
-	socket, err := listenLoopback(0)
+// clientPort is the number with which a client's port is opened, so that the system chooses one.
+const clientPort = 0
+
+// openPort opens a port for a listen address. Its number is clientPort, or for a node one that is free for TCP too.
+func (s *udpSwitch) openPort(place string, listenAddr netip.AddrPort, number uint16) (*port, error) {
+	socket, err := listenLoopback(number)
 	if err != nil {
 		return nil, fmt.Errorf("open a port of the switch: %w", err)
 	}
-	p := &port{place: place, listenAddr: listenAddr, socket: socket, lastSeen: time.Now(), isNode: isNode}
+	p := &port{place: place, listenAddr: listenAddr, socket: socket, lastSeen: time.Now(), isNode: number != clientPort}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old := s.ports[listenAddr]

@@ -34,7 +34,7 @@ func (p *switchPlace) open(addr string) (net.PacketConn, error) {
 }
 
 func (p *switchPlace) dial(context.Context, netip.AddrPort) (net.Conn, error) {
-	return nil, fmt.Errorf("%w: the switch carries no TCP: use namespaces", ErrUnsupported)
+	return nil, fmt.Errorf("%w: the switch carries no TCP between its hosts: use namespaces", ErrUnsupported)
 }
 
 // portSocket is a socket of this process with a port of its own, which Close closes too. Otherwise it is a *net.UDPConn.
@@ -63,7 +63,7 @@ func (s *udpSwitch) open(place string) (net.PacketConn, error) {
 		s.releaseSocket()
 		return nil, err
 	}
-	p, err := s.openPort(place, addrPort(socket), false)
+	p, err := s.openPort(place, addrPort(socket), clientPort)
 	if err != nil {
 		s.releaseSocket()
 		return nil, errors.Join(err, socket.Close())

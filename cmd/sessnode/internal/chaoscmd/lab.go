@@ -1,6 +1,7 @@
 package chaoscmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -16,6 +17,9 @@ import (
 	"github.com/sessnode/sessnode/chaos/control"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
 )
 
 func chaosLabCommand(std *display.Streams) *ffcli.Command {
@@ -30,14 +34,21 @@ func chaosLabCommand(std *display.Streams) *ffcli.Command {
 	cli.DefineFormer(flags, "discs", "disks")
 	flags.BoolVar(&o.Archive, "archive", false, "nodes have disks and an archive, as needed for disaster and away-archive")
 	flags.StringVar(&o.Binary, "binary", "", "`FILE` with the sessnode binary that the nodes run (default this one)")
+	flags.StringVar(&o.Redis, "redis", "", "`ADDRESS` on loopback, such as 127.0.0.1:6380, at which the lab runs a proxy for Redis clients (default none)")
+	nodeSettings := defineLabSettings(flags)
 	return &ffcli.Command{
 		Name:       "lab",
-		ShortUsage: "sessnode chaos lab [-nodes 5] [-network auto] [-keep DIR] [-lab NAME]",
+		ShortUsage: "sessnode chaos lab [-nodes 5] [-config FILE] [-split guard] [-disks] [-redis ADDRESS] [flags]",
 		ShortHelp:  "run a cluster into which you inject faults from another terminal",
-		LongHelp: `The lab starts nodes with default settings and prints their addresses and key file, which applications on this machine
-can use. Until Ctrl-C, it logs each fault and how the nodes see the cluster.
+		LongHelp: `The lab starts nodes and prints their addresses and key file, which Go and Java applications on this machine can use.
+With -redis, it also starts a proxy. Until Ctrl-C, it logs each fault and how the nodes see the cluster.
+
+The nodes take the settings of serve that are listed below, from the flags or from the file of -config, but not from the
+environment. If the file names a disk or an archive, the nodes get new ones in the lab's directory.
 
 EXAMPLE
+  sessnode chaos lab -split guard -backups 2 -lease 1s -disks
+  sessnode chaos lab -config sessnode.toml -redis 127.0.0.1:6380
   sessnode chaos lab -nodes 5
 and in another terminal, as the same user:
   sessnode chaos cut a,b c,d,e
@@ -45,31 +56,48 @@ and in another terminal, as the same user:
   sessnode chaos heal`,
 		FlagSet: flags,
 		Exec: cli.WithoutArguments(func(ctx context.Context) error {
-			return chaosLab(ctx, std, o)
+			return chaosLab(ctx, std, o, nodeSettings)
 		}),
 	}
 }
 
 // chaosLab keeps a lab running until it is interrupted. A closed terminal or pipe ends it too, so that no process stays
 // behind.
-func chaosLab(ctx context.Context, std *display.Streams, o chaos.KeepOptions) error {
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP, syscall.SIGPIPE)
-	defer stop()
-	o.Say = func(format string, args ...any) {
-		fmt.Fprintf(std.Out, time.Now().Format(time.TimeOnly)+"  "+format+"\n", args...)
+func chaosLab(ctx context.Context, std *display.Streams, o chaos.KeepOptions, nodeSettings *labSettings) error {
+	if err := o.Validate(); err != nil {
+		return explainChaos(err)
 	}
-	o.Ready = func(s chaos.Shown) { printReady(std, &s) }
+	if o.Redis != "" {
+		o.Redis = hostport.WithPort(o.Redis, service.RedisPort)
+		if !hostport.IsLoopback(o.Redis) || hostport.Port(o.Redis) == "0" {
+			return exit.Usagef("-redis %q: choose a fixed port on loopback, such as 127.0.0.1:6380", o.Redis)
+		}
+	}
+	leftOut, err := nodeSettings.apply(&o)
+	if err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
+	defer stop()
+	out := stopOnError{std.Out, stop} // SIGPIPE must not end the lab, because a client's broken connection raises it too.
+	o.Say = func(format string, args ...any) {
+		fmt.Fprintf(out, time.Now().Format(time.TimeOnly)+"  "+format+"\n", args...)
+	}
+	if len(leftOut) > 0 {
+		o.Say("the lab leaves out these settings of the file: %s", strings.Join(leftOut, ", "))
+	}
+	o.Ready = func(s chaos.Shown) { printReady(out, std.ProgramName(), &s) }
 	return explainChaos(chaos.Keep(ctx, o))
 }
 
 // printReady prints the addresses of the nodes and the commands for them.
-func printReady(std *display.Streams, s *chaos.Shown) {
-	_ = printNodes(std.Out, s) // if the reader is gone, SIGPIPE or SIGHUP ends the lab
+func printReady(w io.Writer, program string, s *chaos.Shown) {
+	_ = printNodes(w, s) // If the reader is gone, w ends the lab.
 	which := ""
 	if s.Name != control.DefaultName {
 		which = " -lab " + s.Name
 	}
-	fmt.Fprintf(std.Out, `
+	fmt.Fprintf(w, `
 In another terminal, as the same user:
   %[1]s chaos cut%[2]s %[6]s      also: pull c, loss a 10%%, delay a 20ms, pause c, kill c; see -h for more
   %[1]s chaos show%[2]s
@@ -78,10 +106,11 @@ In another terminal, as the same user:
 An application on this machine:
   nodes     %[3]s
   key file  %[4]s
+  Redis     %[7]s
   logs      %[5]s
 Ctrl-C stops everything.
-`, std.ProgramName(), which, strings.Join(s.Addresses(), ","), display.Escape(s.KeyFile), display.Escape(s.Dir), halves(s.Nodes))
-
+`, program, which, strings.Join(s.Addresses(), ","), display.Escape(s.KeyFile), display.Escape(s.Dir), halves(s.Nodes),
+		cmp.Or(s.Redis, "none; -redis ADDRESS starts a proxy"))
 }
 
 // halves splits the nodes into the two arguments of an example for chaos cut.

@@ -40,32 +40,45 @@ func Exec(flags *flag.FlagSet, run func(context.Context) error) func(context.Con
 // Resolve completes the parsed flags from the environment, then from the file that -config names. The first source
 // that has a setting wins.
 func Resolve(flags *flag.FlagSet) (Origins, error) {
-	from := Origins{}
-	flags.Visit(func(f *flag.Flag) { from[f.Name] = originFlag })
+	from := Given(flags)
 	if err := from.environment(flags); err != nil {
 		return nil, err
 	}
-	file := flags.Lookup(service.ConfigFlag).Value.String()
+	if err := from.AddFile(flags, flags.Lookup(service.ConfigFlag).Value.String()); err != nil {
+		return nil, err
+	}
+	return from, nil
+}
+
+// Given returns the origins of the flags on the command line.
+func Given(flags *flag.FlagSet) Origins {
+	from := Origins{}
+	flags.Visit(func(f *flag.Flag) { from[f.Name] = originFlag })
+	return from
+}
+
+// AddFile sets the flags that have no origin yet from a settings file. With an empty name it does nothing.
+func (from Origins) AddFile(flags *flag.FlagSet, file string) error {
 	if file == "" {
-		return from, nil
+		return nil
 	}
 	entries, mistakes, err := readSettings(file, flags)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if len(mistakes) > 0 {
-		return nil, mistakeError(file, mistakes[0], flags)
+		return mistakeError(file, mistakes[0], flags)
 	}
 	for _, e := range entries {
 		if from[e.Name] != "" {
 			continue
 		}
 		if err := flagvalue.Set(flags, e.Name, e.Value); err != nil {
-			return nil, mistakeError(file, badValue(e, flags, err), flags)
+			return mistakeError(file, badValue(e, flags, err), flags)
 		}
 		from[e.Name] = fmt.Sprintf("%s:%d", file, e.Line)
 	}
-	return from, nil
+	return nil
 }
 
 // mistakeError returns the error for a mistake in a settings file. A proxy that was given a node's file would learn nothing from

@@ -1,0 +1,36 @@
+package chaos
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/harness/fetch"
+)
+
+// startProxy runs `sessnode proxy` with the nodes' Redis rules, and waits until it is ready. The proxy is outside the lab's hosts, so faults
+// treat it as a part of the application. The caller must retire it.
+func (c *cluster) startProxy(ctx context.Context, binary, addr string) (*child.Process, error) {
+	admin, err := child.FreeAddrs(1)
+	if err != nil {
+		return nil, err
+	}
+	proxy := &child.Process{Name: "proxy", Dir: c.dir, Binary: binary, Args: []string{
+		"proxy", "-node", strings.Join(c.Founders.Addrs(), ","), "-key-file", c.keyFile(),
+		"-redis", addr, "-redis-rules", "cluster", "-admin", admin[0],
+	}}
+	if err := proxy.Start(); err != nil {
+		return nil, err
+	}
+	// A PING would prove nothing, because a Redis server that already has the address answers it too.
+	err = child.Group{proxy}.Await(ctx, startLimit, func() error {
+		_, err := fetch.Page(ctx, "http://"+admin[0]+"/readyz", time.Second)
+		return err
+	})
+	if err != nil {
+		proxy.Retire()
+		return nil, err
+	}
+	return proxy, nil
+}
