@@ -1,5 +1,5 @@
 // Package frameworks tests that handlers behave the same with and without a client.Manager around them, in popular
-// frameworks and next to other middleware.
+// frameworks and next to other middleware. It also has the example for gin.
 //
 // It has no other code. It is a separate module, so that users of the library do not depend on the frameworks.
 package frameworks

@@ -3,12 +3,15 @@ module github.com/sessnode/sessnode/client/frameworks
 go 1.26.0
 
 require (
+	github.com/gin-contrib/sessions v1.0.4
 	github.com/gin-gonic/gin v1.12.0
 	github.com/go-chi/chi/v5 v5.5.0
 	github.com/google/go-cmp v0.7.0
+	github.com/gorilla/sessions v1.4.0
 	github.com/klauspost/compress v1.21.0
 	github.com/labstack/echo/v4 v4.16.6
 	github.com/sessnode/sessnode v0.0.0
+	github.com/sessnode/sessnode/client/gorillastore v0.0.0
 )
 
 require (
@@ -24,6 +27,8 @@ require (
 	github.com/go-playground/validator/v10 v10.30.1 // indirect
 	github.com/goccy/go-json v0.10.5 // indirect
 	github.com/goccy/go-yaml v1.19.2 // indirect
+	github.com/gorilla/context v1.1.2 // indirect
+	github.com/gorilla/securecookie v1.1.2 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
 	github.com/klauspost/cpuid/v2 v2.3.0 // indirect
 	github.com/labstack/gommon v0.5.0 // indirect
@@ -50,3 +55,5 @@ require (
 )
 
 replace github.com/sessnode/sessnode => ../..
+
+replace github.com/sessnode/sessnode/client/gorillastore => ../gorillastore

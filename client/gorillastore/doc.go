@@ -26,5 +26,8 @@
 //
 // To change the session id, for example at login, clear Session.ID before Save. The old id stops working at the same moment.
 //
+// For github.com/gin-contrib/sessions, the store needs one more method, and a login must clear the id as above. The section on gin in
+// docs/guide/sessions-in-go.md shows both.
+//
 // The caller closes the client. The store does not encrypt values, and cannot read sessions written by other gorilla stores.
 package gorillastore

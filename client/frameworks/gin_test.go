@@ -1,0 +1,108 @@
+package frameworks_test
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/gin-contrib/sessions"
+	"github.com/gin-gonic/gin"
+
+	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/client/clienttest"
+)
+
+// panics includes the values for which gin does not call the function of gin.CustomRecovery.
+var panics = map[string]any{
+	"bug":   "bug",
+	"abort": http.ErrAbortHandler,
+	"pipe":  &net.OpError{Op: "write", Err: os.NewSyscallError("write", syscall.EPIPE)},
+}
+
+func panicIfAsked(c *gin.Context) {
+	if why, ok := panics[c.PostForm("panic")]; ok {
+		panic(why)
+	}
+}
+
+func managerRoutes(e *gin.Engine) {
+	e.POST("/theme", func(c *gin.Context) {
+		err := client.Set(client.FromContext(c.Request.Context()), "theme", c.PostForm("theme"))
+		panicIfAsked(c)
+		answer(c, err)
+	})
+	e.POST("/show", func(c *gin.Context) {
+		s := client.FromContext(c.Request.Context())
+		user, userErr := client.Principal(s)
+		theme, themeErr := client.Get[string](s, "theme")
+		if err := errors.Join(userErr, themeErr); err != nil {
+			panic(err)
+		}
+		c.String(http.StatusOK, "%s/%s", user, theme)
+	})
+}
+
+func ginSessionsRoutes(e *gin.Engine) {
+	e.POST("/theme", func(c *gin.Context) {
+		sessions.Default(c).Set("theme", c.PostForm("theme"))
+		panicIfAsked(c)
+		answer(c, sessions.Default(c).Save())
+	})
+	e.POST("/show", func(c *gin.Context) {
+		user, _ := sessions.Default(c).Get("user").(string)
+		theme, _ := sessions.Default(c).Get("theme").(string)
+		c.String(http.StatusOK, "%s/%s", user, theme)
+	})
+}
+
+// post returns the body of the response, and the cookie that the browser has afterwards.
+func post(site http.Handler, cookie, path, form string) (body, nextCookie string) {
+	r := httptest.NewRequest(http.MethodPost, "https://example.org"+path, strings.NewReader(form))
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	r.Header.Set("Cookie", cookie)
+	w := httptest.NewRecorder()
+	site.ServeHTTP(w, r)
+	nextCookie, _, _ = strings.Cut(w.Header().Get("Set-Cookie"), ";")
+	return w.Body.String(), cmp.Or(nextCookie, cookie)
+}
+
+func TestGinExample(t *testing.T) {
+	gin.SetMode(gin.ReleaseMode)
+	gin.DefaultWriter = io.Discard
+	gin.DefaultErrorWriter = io.Discard
+	for name, site := range map[string]http.Handler{
+		"manager":              siteWithManager(clienttest.NewStore(), managerRoutes),
+		"gin-contrib sessions": siteWithGinSessions(clienttest.NewStore(), ginSessionsRoutes),
+	} {
+		t.Run(name, func(t *testing.T) {
+			wantShown := func(after, cookie, want string) {
+				t.Helper()
+				if got, _ := post(site, cookie, "/show", ""); got != want {
+					t.Errorf("after %s: got %q, want %q", after, got, want)
+				}
+			}
+			_, anonymous := post(site, "", "/theme", "theme=dark")
+			_, ann := post(site, anonymous, "/login", "user=ann")
+			wantShown("the login", ann, "ann/dark")
+			if got, _ := post(site, anonymous, "/show", ""); !strings.HasPrefix(got, "/") {
+				t.Errorf("the id from before the login: got %q, want no user", got)
+			}
+			for why := range panics {
+				post(site, ann, "/theme", "theme=half&panic="+why)
+				wantShown("the panic "+why, ann, "ann/dark")
+			}
+			_, bob := post(site, ann, "/login", "user=bob")
+			wantShown("another user's login", bob, "bob/")
+			post(site, bob, "/logout", "")
+			post(site, bob, "/theme", "theme=late")
+			wantShown("the logout", bob, "/")
+		})
+	}
+}
