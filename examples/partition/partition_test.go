@@ -1,0 +1,116 @@
+// This test cuts the network and crashes a node under an HTTP handler. Real nodes run in the test's process, on a simulated network and
+// clock. Copy the file into your module, and replace countVisits with your own handler.
+package partition_test
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sessnode/sessnode/chaos/simnet"
+	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/node"
+)
+
+func TestSessionSurvives(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network, nodes, c := startCluster(t)
+		b := browser{site: client.NewManager(c, client.Cookie{}).Wrap(http.HandlerFunc(countVisits))}
+		b.visit(t, "visit 1")
+
+		network.Isolate(b.primary(t, c)) // Cut off the node that serves this session.
+		b.visit(t, "visit 2")
+		network.Heal()
+		time.Sleep(time.Minute) // The sides merge, in simulated time.
+
+		must(t, nodes[b.primary(t, c)].Close()) // This is a crash.
+		b.visit(t, "visit 3")
+	})
+}
+
+func countVisits(w http.ResponseWriter, r *http.Request) {
+	s := client.FromContext(r.Context())
+	n, err := client.Get[int](s, "visits")
+	if err == nil {
+		err = client.Set(s, "visits", n+1)
+	}
+	if err != nil {
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
+		return
+	}
+	fmt.Fprintf(w, "visit %d", n+1)
+}
+
+// startCluster runs three nodes, each named after its host, and connects a client from a fourth host. The hosts have loopback addresses,
+// so they need no key.
+func startCluster(t *testing.T) (*simnet.Network, map[string]*node.Node, *client.Client) {
+	network := simnet.New(simnet.Config{Latency: time.Millisecond})
+	var running sync.WaitGroup
+	t.Cleanup(func() {
+		running.Wait()
+		must(t, network.Close())
+		time.Sleep(time.Minute) // The last timers must run out before synctest ends.
+	})
+	quiet := slog.New(slog.DiscardHandler)
+	hosts := []string{"127.0.0.1", "127.0.0.2", "127.0.0.3"}
+	nodes := map[string]*node.Node{}
+	for _, host := range hosts {
+		socket, err := network.Listen(host + ":7946")
+		must(t, err)
+		// Add the settings of your cluster here, such as Split or Backups. Few slots keep the test quick.
+		n, err := node.New(node.Config{Name: host, PacketConn: socket, Join: hosts, Expect: len(hosts), Slots: 16, Log: quiet})
+		must(t, err)
+		nodes[host] = n
+		running.Go(func() { t.Logf("%s has ended: %v", host, n.Run(t.Context())) })
+	}
+	time.Sleep(10 * time.Second) // The nodes form their cluster.
+
+	socket, err := network.Listen("127.0.0.4:0")
+	must(t, err)
+	c, err := client.Dial(t.Context(), client.Config{Nodes: hosts, PacketConn: socket, Log: quiet})
+	must(t, err)
+	t.Cleanup(func() { must(t, c.Close()) })
+	return network, nodes, c
+}
+
+// browser visits a site, and keeps its session cookie.
+type browser struct {
+	site   http.Handler
+	cookie *http.Cookie
+}
+
+func (b *browser) visit(t *testing.T, want string) {
+	t.Helper()
+	r := httptest.NewRequest(http.MethodGet, "https://example.org/", nil)
+	if b.cookie != nil {
+		r.AddCookie(b.cookie)
+	}
+	w := httptest.NewRecorder()
+	b.site.ServeHTTP(w, r)
+	if got := w.Body.String(); got != want {
+		t.Fatalf("got status %d and %q, want %q", w.Code, got, want)
+	}
+	if cookies := w.Result().Cookies(); len(cookies) > 0 {
+		b.cookie = cookies[0]
+	}
+}
+
+// primary returns the host of the node that serves the browser's session.
+func (b *browser) primary(t *testing.T, c *client.Client) string {
+	t.Helper()
+	where, err := c.Locate(t.Context(), b.cookie.Value)
+	must(t, err)
+	return where.Primary.Name
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
