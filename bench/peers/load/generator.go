@@ -26,6 +26,7 @@ type Setup struct {
 	Count   int           // number of generators
 
 	GetEx       bool   // GetEx makes a Redis client read with GETEX, and send no EXPIRE.
+	NoWait      bool   // NoWait makes a client of real Redis send no WAIT.
 	Certificate string // Certificate is the PEM file that a Redis client trusts, if it uses TLS.
 }
 
@@ -202,7 +203,7 @@ func (g *Generator) Verify(span Span, wrong *[]string) error {
 	})
 }
 
-// Reading names the pool that Warm reads.
+// Reading names the pool that Warm or CountLost reads.
 type Reading struct{ Pool string }
 
 // Warm reads all sessions of a pool once, and leaves checking to Verify.

@@ -36,6 +36,8 @@ type Way struct {
 	ToHome bool
 	// AtRandom replaces round robin by a random choice, which is how a load balancer treats one visitor among many.
 	AtRandom bool
+	// WithoutLast leaves out the last application server, as a load balancer does when that has failed.
+	WithoutLast bool
 }
 
 // Pool is a set of sessions with one shape, identified by their index on the board.

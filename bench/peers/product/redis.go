@@ -42,7 +42,7 @@ func openRedis(s load.Setup) (load.Product, error) {
 	if err := c.Ping(context.Background()).Err(); err != nil {
 		return nil, err
 	}
-	return &redisStore{client: c, waits: s.Product == "redis", getEx: s.GetEx}, nil
+	return &redisStore{client: c, waits: s.Product == "redis" && !s.NoWait, getEx: s.GetEx}, nil
 }
 
 // Create implements load.Product.

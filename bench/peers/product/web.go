@@ -31,7 +31,11 @@ func (w *web) Close() error { return nil }
 
 // Caller implements load.Product.
 func (w *web) Caller(pool *load.Pool, way load.Way) load.Caller {
-	return &webCaller{web: w, pool: pool, toHome: way.ToHome, random: way.AtRandom, lines: make([]line, len(w.addrs))}
+	servers := len(w.addrs)
+	if way.WithoutLast {
+		servers--
+	}
+	return &webCaller{web: w, pool: pool, toHome: way.ToHome, random: way.AtRandom, lines: make([]line, servers)}
 }
 
 // Create implements load.Product. It reuses callers, because each has a connection to every server.

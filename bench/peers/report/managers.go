@@ -15,3 +15,15 @@ func Tomcats(count int, sticky bool) string {
 
 // OurManager is the mode of sessnode's session manager.
 const OurManager = "tomcat-sessnode"
+
+// DeltaManager is the mode of Tomcat's all-to-all replication.
+const DeltaManager = "tomcat-delta"
+
+// The comparison with all-to-all replication has these managers and numbers of servers.
+var (
+	AllToAllManagers = []string{DeltaManager, OurManager}
+	AllToAllCounts   = []int{2, 4, 8}
+)
+
+// AllToAll returns the name of a workload of that comparison.
+func AllToAll(count int, sticky bool) string { return "all-to-all-" + Tomcats(count, sticky) }

@@ -118,18 +118,10 @@ func (p Plan) managersOn(ctx context.Context, group []managerSetup, count int, k
 			return err
 		}
 		for _, sticky := range p.routings(count) {
-			service := &site{plan: p, stand: all.stand.(stand.Tomcats).Service(sticky)}
-			c := cell{service, setup.mode, report.Tomcats(count, sticky), sticky, product.Unreliable}
-			dir, err := os.MkdirTemp(all.generators.dir, "")
+			c := cell{product: setup.mode, workload: report.Tomcats(count, sticky), sticky: sticky, unreliable: product.Unreliable}
+			end, err := c.open(ctx, all, sessions)
+			defer end()
 			if err != nil {
-				return err
-			}
-			c.generators, err = assemble(ctx, p.Peers, dir, 1, c.stand)
-			defer c.generators.end()
-			if err != nil {
-				return err
-			}
-			if err := c.generators.fill(visitPool, load.Visit, sessions); err != nil {
 				return err
 			}
 			cells = append(cells, c)
@@ -159,6 +151,19 @@ func (p Plan) managersOn(ctx context.Context, group []managerSetup, count int, k
 		}
 	}
 	return nil
+}
+
+// open gives the cell a generator and sessions on running Tomcats. The caller must call end, after an error too.
+func (c *cell) open(ctx context.Context, tomcats *site, sessions int) (end func(), err error) {
+	c.site = &site{plan: tomcats.plan, stand: tomcats.stand.(stand.Tomcats).Service(c.sticky)}
+	dir, err := os.MkdirTemp(tomcats.generators.dir, "")
+	if err != nil {
+		return func() {}, err
+	}
+	if c.generators, err = assemble(ctx, c.plan.Peers, dir, 1, c.stand); err != nil {
+		return c.generators.end, err
+	}
+	return c.generators.end, c.generators.fill(visitPool, load.Visit, sessions)
 }
 
 // warmCells loads the cells in turn for a while, and drops the figures. The last turns have all callers, which starts the servers' threads.
@@ -206,27 +211,35 @@ type visits struct {
 	compiled, total float64 // These are the CPU seconds of the JIT compilers and of the servers, including the warm-ups.
 }
 
+func (v visits) figures() report.Figures {
+	f := visitFigures(v.counts, v.used)
+	f[report.JIT] = 100 * v.compiled / v.total
+	return f
+}
+
 // playCells runs one round, and returns the figures of each cell.
 func playCells(ctx context.Context, cells []cell, callers int, pace pace) (all []report.Figures, err error) {
 	sums := make([]visits, len(cells))
 	for range pace.turns {
 		for i, c := range cells {
-			if err := c.turn(ctx, callers, pace, &sums[i]); err != nil {
+			if err := c.turn(ctx, c.job(load.KindVisit, 0), callers, pace, &sums[i]); err != nil {
 				return nil, err
 			}
 		}
 	}
 	for _, sum := range sums {
-		f := visitFigures(sum.counts, sum.used)
-		f[report.JIT] = 100 * sum.compiled / sum.total
-		all = append(all, f)
+		all = append(all, sum.figures())
 	}
 	return all, nil
 }
 
-// turn runs visits for a moment, adds them to sum, and prints its first request error.
-func (c cell) turn(ctx context.Context, callers int, pace pace, sum *visits) error {
-	job := load.Job{Kind: load.KindVisit, Pool: visitPool, Turn: load.Sticky, Way: load.Way{ToHome: c.sticky, AtRandom: !c.sticky}}
+// job returns requests with the cell's routing. The rate is that of load.Job.
+func (c cell) job(kind load.Kind, rate float64) load.Job {
+	return load.Job{Kind: kind, Rate: rate, Pool: visitPool, Turn: load.Sticky, Way: load.Way{ToHome: c.sticky, AtRandom: !c.sticky}}
+}
+
+// turn runs a job for a moment, adds it to sum, and prints its first request error.
+func (c cell) turn(ctx context.Context, job load.Job, callers int, pace pace, sum *visits) error {
 	servers := c.stand.Processes()
 	compiled, total := meter.CompilerSeconds(servers...), meter.CPUSeconds(servers...)
 	counts, used, err := c.runAll(ctx, c.generators, callers, job, pace.warm, pace.span)

@@ -202,8 +202,13 @@ func (s *site) fillSite(ctx context.Context, sessions int) error {
 
 // siteTurn runs the load for a while, and writes CPU profiles unless profile is empty.
 func (s *site) siteTurn(ctx context.Context, span time.Duration, profile string) (report.Figures, error) {
-	job := load.Job{Kind: load.KindSite, Pool: sitePool, Turn: load.AtRandom, Profile: profile}
-	counts, used, err := s.runProfiled(ctx, s.generators, siteCallers, job, 2*turnWarm, span)
+	return s.siteJob(ctx, load.Job{Kind: load.KindSite, Profile: profile}, siteCallers, span)
+}
+
+// siteJob runs a job on the site's sessions, which it picks at random.
+func (s *site) siteJob(ctx context.Context, job load.Job, callers int, span time.Duration) (report.Figures, error) {
+	job.Pool, job.Turn = sitePool, load.AtRandom
+	counts, used, err := s.runProfiled(ctx, s.generators, callers, job, 2*turnWarm, span)
 	for _, fault := range counts.Faults {
 		s.plan.Say("  ! %s", fault)
 	}

@@ -32,7 +32,7 @@ func newPair(opt Options, kind string) (Stand, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &redisPair{setup: load.Setup{Product: "redis", Addrs: addrs[:1], GetEx: opt.GetEx}}
+	s := &redisPair{setup: load.Setup{Product: "redis", Addrs: addrs[:1], GetEx: opt.GetEx, NoWait: opt.NoWait}}
 	if opt.TLS { // The plain ports remain, for the checks.
 		s.setup.Addrs, s.setup.Certificate = addrs[2:], filepath.Join(opt.Dir, "redis.pem")
 		if err := pkitest.WriteSelfSigned(s.setup.Certificate, time.Now().Add(-time.Hour), time.Now().Add(24*time.Hour)); err != nil {

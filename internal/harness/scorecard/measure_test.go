@@ -26,6 +26,7 @@ type score struct {
 	requests, failed int
 	slowest          time.Duration
 
+	failedInGrace              int
 	wrong                      int
 	healthyRemoved, illRemoved int // These count slots, as cluster.removals does.
 
@@ -74,6 +75,9 @@ func (s *score) noteRequests(all []request, graceEnds time.Time) {
 			s.wrong++
 		}
 		if r.began.Before(graceEnds) {
+			if r.isFailed {
+				s.failedInGrace++
+			}
 			continue
 		}
 		s.requests++

@@ -65,9 +65,12 @@ func TestScorecard(t *testing.T) {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "cluster\tillness of n1\tfailed\tslowest\twrong\tdeposed\taside\tnamed\theld\tpromise")
+	scores := map[string]score{}
 	for _, c := range cells {
-		t.Run(fmt.Sprint(c.setup, ", ", c.illness.name), func(t *testing.T) {
+		title := fmt.Sprint(c.setup, ", ", c.illness.name)
+		t.Run(title, func(t *testing.T) {
 			s := run(t, c)
+			scores[title] = s
 			verdict := "kept"
 			if t.Failed() {
 				verdict = "BROKEN"
@@ -78,6 +81,7 @@ func TestScorecard(t *testing.T) {
 	}
 	_ = table.Flush() // It writes to memory.
 	t.Log("\n" + text.String())
+	saveFigures(t, scores)
 }
 
 // run measures a cell and checks its promise.

@@ -17,26 +17,15 @@ var stores = []report.Label{{Name: pages.Redis, Text: "Redis"}, {Name: pages.Ses
 
 func pageTimes(s *sheet) {
 	drawPageTimes(s)
-	s.head("Application", "Median on Redis", "Median on sessnode", "Relative to Redis", "p99 on Redis", "p99 on sessnode")
+	s.head("Application", "Median relative to Redis", "p99 on Redis", "p99 on sessnode", "Writing pages, relative to Redis with `WAIT 1`")
 	var workloads []string
 	for _, app := range pages.Apps() {
-		s.row(slices.Concat([]string{app.Text}, s.relative(app.Name, report.P50, format.Duration), s.onBoth(app.Name, report.P99, format.Duration))...)
+		median := s.overRedis(pages.Sessnode, app.Name, report.P50)
+		writing := s.compared(pages.Sessnode, app.Name, report.WriteP50) / s.compared(pages.WaitingRedis, app.Name, report.WriteP50)
+		s.row(slices.Concat([]string{app.Text, median}, s.onBoth(app.Name, report.P99, format.Duration), []string{times(writing)})...)
 		workloads = append(workloads, app.Name)
 	}
-	s.text.WriteString("\nThe next table has the medians of only the pages that write. With `WAIT 1`, Redis also waits for its second copy.\n\n")
-	writingPages(s)
 	s.roundTrips(workloads)
-}
-
-// writingPages compares each application with itself on a Redis that waits for its replica.
-func writingPages(s *sheet) {
-	s.head("A page that writes", "Redis", "Redis with `WAIT 1`", "sessnode", "Relative to Redis with `WAIT 1`")
-	for _, app := range pages.Apps() {
-		plain := s.compared(pages.Redis, app.Name, report.WriteP50)
-		waiting := s.compared(pages.WaitingRedis, app.Name, report.WriteP50)
-		ours := s.compared(pages.Sessnode, app.Name, report.WriteP50)
-		s.row(app.Text, format.Duration(plain), format.Duration(waiting), format.Duration(ours), times(ours/waiting))
-	}
 }
 
 func drawPageTimes(s *sheet) {
@@ -61,20 +50,18 @@ func parallelRequests(s *sheet) {
 }
 
 func pageRates(s *sheet) {
-	s.head("Application", "Pages/s on Redis", "Pages/s on sessnode", "Relative to Redis", "Relative to Redis with `WAIT 1`",
-		"Redis's CPU time per page", "sessnode's CPU time per page")
+	s.head("Application", "Pages/s relative to Redis", "Redis's CPU time per page", "sessnode's CPU time per page")
 	for _, app := range pages.Apps() {
-		overWaiting := s.compared(pages.Sessnode, app.Name, report.Rate) / s.compared(pages.WaitingRedis, app.Name, report.Rate)
-		rates := append(s.relative(app.Name, report.Rate, format.Whole), times(overWaiting))
-		s.row(slices.Concat([]string{app.Text}, rates, s.onBoth(app.Name, report.ServerCPU, format.Duration))...)
+		rate := s.overRedis(pages.Sessnode, app.Name, report.Rate)
+		s.row(slices.Concat([]string{app.Text, rate}, s.onBoth(app.Name, report.ServerCPU, format.Duration))...)
 	}
 }
 
 func sharedConnection(s *sheet) {
-	s.head("Client", "Requests/s on Redis", "Requests/s on sessnode", "Relative to Redis")
+	s.head("Client", "Requests/s on sessnode", "Relative to Redis")
 	var workloads []string
 	for _, t := range pages.Traffics() {
-		s.row(append([]string{t.Text}, s.relative(t.Name, report.Rate, format.Whole)...)...)
+		s.row(t.Text, format.Whole(s.compared(pages.Sessnode, t.Name, report.Rate)), s.overRedis(pages.Sessnode, t.Name, report.Rate))
 		workloads = append(workloads, t.Name)
 	}
 	s.roundTrips(workloads)
@@ -86,11 +73,6 @@ func (s *sheet) onBoth(workload, figure string, show func(float64) string) (cell
 		cells = append(cells, show(s.compared(store.Name, workload, figure)))
 	}
 	return cells
-}
-
-// relative returns the cells of onBoth, and one with their ratio.
-func (s *sheet) relative(workload, figure string, show func(float64) string) []string {
-	return append(s.onBoth(workload, figure, show), s.overRedis(pages.Sessnode, workload, figure))
 }
 
 // roundTrips says how far away the stores really were during the workloads.

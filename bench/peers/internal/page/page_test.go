@@ -19,7 +19,7 @@ func TestWriteReplacesOnlyWhatWasMeasured(t *testing.T) {
 	}
 	got := read(t, root, pageFile)
 	text, rest := section(t, got, Nodes)
-	for _, want := range []string{"commit abc (2 cores)", "| 9 | 2,222 | 900 µs | 3.00 × |", "Go client, 4 of the requests failed"} {
+	for _, want := range []string{"commit abc (2 cores)", "| 9 nodes | 2,222 | 900 µs | 1 | 1.5 % |", "Go client, 3 of the requests failed"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the section lacks %q:\n%s", want, text)
 		}
@@ -40,8 +40,8 @@ func TestEachSectionNamesItsOwnRun(t *testing.T) {
 	for part, wants := range map[string][]string{
 		Nodes: {"commit abc (2 cores)"},
 		PageTimes: {
-			"commit def (8 cores)", "It was quick.", "| Django | 2.00 ms | 2.50 ms | 1.25 × |", "540 µs to Redis and 560 µs to",
-			"| Django | 2.10 ms | 3.00 ms | 3.30 ms | 1.10 × |",
+			"commit def (8 cores)", "It was quick.", "540 µs to Redis and 560 µs to",
+			"| Django | 1.25 × | 3.00 ms | 4.00 ms | 1.10 × |",
 		},
 	} {
 		got, _ := section(t, read(t, root, pageFile), part)
@@ -62,7 +62,7 @@ func TestWriteKeepsASectionWithoutUsableResults(t *testing.T) {
 	}{
 		{trial, Nodes, "a trial"},
 		{Part{Commit: "abc"}, Nodes, "the results lack"},
-		{nodesPart(1111), Memory, "PARTS=memory"},
+		{nodesPart(1111), Failover, "PARTS=failover"},
 		{nodesPart(1111), "notes", `no part "notes"`},
 	} {
 		root, dir := copyPage(t), t.TempDir()
@@ -73,6 +73,31 @@ func TestWriteKeepsASectionWithoutUsableResults(t *testing.T) {
 		}
 		if read(t, root, pageFile) != before {
 			t.Errorf("the page has changed, although the error says %q", c.want)
+		}
+	}
+}
+
+func TestAllToAllShowsEachManagersOwnFigures(t *testing.T) {
+	var s sheet
+	for _, count := range report.AllToAllCounts {
+		for sticky, lost := range map[bool]float64{true: 7, false: 0} {
+			s.Comparison.Add(report.DeltaManager, report.AllToAll(count, sticky), report.Figures{
+				report.ChangeBytes: 1000 * float64(count), report.TomcatShare: 100, report.ServerCPU: 300, report.Lost: lost, report.Behind: 0,
+			})
+			s.Comparison.Add(report.OurManager, report.AllToAll(count, sticky), report.Figures{
+				report.ChangeBytes: 900, report.TomcatShare: 13, report.NodeShare: 25, report.ServerCPU: 400, report.Lost: 0, report.Behind: 2 * float64(count),
+			})
+		}
+	}
+	allToAll(&s)
+	for _, want := range []string{
+		"| `DeltaManager`, sticky | 8 | 8,000 | 100 % | 300 µs | 7 |",
+		"| `DeltaManager`, random | 2 | 2,000 | 100 % | 300 µs | 0 |",
+		"| `SessnodeManager`, sticky | 4 | 900 | 25 % (13 %) | 400 µs | 0 |",
+		"| `SessnodeManager`, random (overloaded) | 8 |",
+	} {
+		if got := s.text.String(); !strings.Contains(got, want) {
+			t.Errorf("the table lacks %q:\n%s", want, got)
 		}
 	}
 }
@@ -110,8 +135,9 @@ func pageTimesPart() Part {
 // nodesPart returns results in which each cluster has the given rate, one failure, and 100 µs of CPU time for each node.
 func nodesPart(rate float64) Part {
 	p := Part{Commit: "abc", Machine: "2 cores"}
+	p.Comparison.Add(redis.Name, report.Nodes(report.RedisServers), report.Figures{report.Rate: 1, report.CPU: 1, report.Bytes: 1, report.IdleCPU: 1})
 	for _, count := range report.NodeCounts {
-		f := report.Figures{report.Rate: rate, report.CPU: 100 * float64(count), report.Bytes: 1, report.P50: 1, report.Failed: 1}
+		f := report.Figures{report.Rate: rate, report.CPU: 100 * float64(count), report.Bytes: 1, report.IdleCPU: 1.5, report.Failed: 1}
 		p.Comparison.Add(goClient.Name, report.Nodes(count), f)
 	}
 	return p

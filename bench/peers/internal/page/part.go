@@ -16,13 +16,15 @@ import (
 
 // The names of the parts. Each has a results file and a table on the page.
 const (
+	AllToAll  = "all-to-all"
+	Client    = "go-client"
+	Illness   = "illness"
 	PageTimes = "page-times"
 	Parallel  = "parallel"
 	Pages     = "pages"
 	Shared    = "shared"
 	Nodes     = "nodes"
 	Failover  = "failover"
-	Memory    = "memory"
 )
 
 // Part holds the results of either a comparison or a scenario.
@@ -61,11 +63,11 @@ func readPart(dir, name string) (p Part, err error) {
 
 // shownVersion matches the versions that the page names, without the details of their builds.
 var shownVersion = regexp.MustCompile(
-	`^(go|Redis server v=|(openjdk|Node\.js|PHP|phpredis|Django|ioredis|Lettuce|Spring Session) )\d[\d.]*`)
+	`^(go|Apache Tomcat/|Redis server v=|(openjdk|Node\.js|PHP|phpredis|Django|ioredis|Lettuce|Spring Session) )\d[\d.]*`)
 
 // origin returns the paragraph that says where the part's figures come from.
 func (p Part) origin() string {
-	names := strings.NewReplacer("go1", "Go 1", "server v=", "", "openjdk", "OpenJDK")
+	names := strings.NewReplacer("go1", "Go 1", "server v=", "", "openjdk", "OpenJDK", "Apache Tomcat/", "Tomcat ")
 	var versions []string
 	for _, line := range p.Comparison.Versions {
 		if version := shownVersion.FindString(line); version != "" {

@@ -13,43 +13,91 @@ type table struct {
 
 var tables = []table{
 	{PageTimes, pageTimes}, {Parallel, parallelRequests}, {Pages, pageRates}, {Shared, sharedConnection},
-	{Nodes, nodes}, {Failover, failover}, {Memory, memory},
+	{Nodes, nodes}, {Failover, failover}, {AllToAll, allToAll}, {Client, client}, {Illness, illness},
 }
 
 // The setups, with their names on the page.
 var (
-	goClient = report.Label{Name: "remote", Text: "sessnode, Go client"}
-	redis    = report.Label{Name: "redis", Text: "Redis"}
+	goClient     = report.Label{Name: "remote", Text: "sessnode, Go client"}
+	redis        = report.Label{Name: "redis", Text: "Redis"}
+	waitingRedis = report.Label{Name: "redis", Text: "Redis with `WAIT 1`"}
 )
 
 func failover(s *sheet) {
 	s.head("", "A process is killed", "A host goes silent")
 	for _, f := range []report.Label{
-		{Name: "from death to promotion, median", Text: "Time until a slot has a new primary, median"},
 		{Name: "from death to promotion, worst", Text: "Time until a slot has a new primary, worst"},
 		{Name: "slowest request", Text: "Slowest request"},
-		{Name: "untouched slots, p99 latency before", Text: "p99 latency of unaffected slots before the failure"},
-		{Name: "untouched slots, p99 latency after", Text: "p99 latency of unaffected slots after the failure"},
 	} {
 		s.row(f.Text, format.Whole(s.figure("killed: "+f.Name))+" ms", format.Whole(s.figure("silent: "+f.Name))+" ms")
 	}
 	s.scenarioErrors()
 }
 
-func nodes(s *sheet) {
-	s.head("Nodes", "Requests/s", "CPU time per request", "Relative to the smallest", "Network bytes per request", "Median latency")
-	smallest := s.compared(goClient.Name, report.Nodes(report.NodeCounts[0]), report.CPU)
-	for _, count := range report.NodeCounts {
-		get := func(figure string) float64 { return s.compared(goClient.Name, report.Nodes(count), figure) }
-		s.row(format.Whole(float64(count)), format.Whole(get(report.Rate)), format.Duration(get(report.CPU)), times(get(report.CPU)/smallest),
-			format.Whole(get(report.Bytes)), format.Duration(get(report.P50)))
+// behindPercentMax is how far a rate may fall short of the offered one before the page marks its row.
+const behindPercentMax = 10
+
+func allToAll(s *sheet) {
+	delta := report.Label{Name: report.DeltaManager, Text: "`DeltaManager`"}
+	ours := report.Label{Name: report.OurManager, Text: "`SessnodeManager`"}
+	s.head("Manager and routing", "Servers", "Network bytes per change", "Sessions on the fullest server", "CPU time per request",
+		"Acknowledged writes lost")
+	for _, routing := range []string{"sticky", "random"} {
+		for _, count := range report.AllToAllCounts {
+			for _, manager := range []report.Label{delta, ours} {
+				get := func(figure string) float64 {
+					return s.compared(manager.Name, report.AllToAll(count, routing == "sticky"), figure)
+				}
+				share := format.Whole(get(report.TomcatShare)) + " %"
+				if manager == ours {
+					share = format.Whole(get(report.NodeShare)) + " % (" + share + ")"
+				}
+				title := manager.Text + ", " + routing
+				if get(report.Behind) > behindPercentMax {
+					title += " (overloaded)"
+				}
+				s.row(title, format.Whole(float64(count)), format.Whole(get(report.ChangeBytes)), share,
+					format.Duration(get(report.ServerCPU)), format.Whole(get(report.Lost)))
+			}
+		}
 	}
-	s.comparisonErrors(goClient)
+	s.comparisonErrors(delta)
+	s.comparisonErrors(ours)
 }
 
-func memory(s *sheet) {
-	s.head(format.Whole(s.compared(redis.Name, report.Memory, report.Sessions))+" sessions", "Resident bytes per copy", "Relative to Redis")
-	for _, m := range []report.Label{goClient, redis} {
-		s.row(m.Text, format.Whole(s.compared(m.Name, report.Memory, report.ResidentBytes)), s.overRedis(m.Name, report.Memory, report.ResidentBytes))
+func client(s *sheet) {
+	setups := []report.Label{report.RedisNoWait, waitingRedis, goClient}
+	s.head("", report.RedisNoWait.Text, waitingRedis.Text, "sessnode")
+	row := func(text, workload, figure string, show func(float64) string) {
+		cells := []string{text}
+		for _, setup := range setups {
+			cells = append(cells, show(s.compared(setup.Name, workload, figure)))
+		}
+		s.row(cells...)
 	}
+	quiet := " at " + format.Whole(report.ClientQuietRate) + " requests/s"
+	row("Requests/s, 64 callers", report.ClientBusy, report.Rate, format.Whole)
+	row("Requests/s, one caller", report.ClientAlone, report.Rate, format.Whole)
+	row("Logins/s, 64 callers", report.ClientLogins, report.Rate, format.Whole)
+	row("Median latency"+quiet, report.ClientQuiet, report.P50, format.Duration)
+	row("p99 latency"+quiet, report.ClientQuiet, report.P99, format.Duration)
+	row("The store's CPU time per request"+quiet, report.ClientQuiet, report.ServerCPU, format.Duration)
+	for _, setup := range setups {
+		s.comparisonErrors(setup)
+	}
+}
+
+func nodes(s *sheet) {
+	s.head("Servers", "Requests/s", "CPU time per request", "Network bytes per request", "An idle server's share of a core")
+	row := func(text string, setup report.Label, count int) {
+		get := func(figure string) float64 { return s.compared(setup.Name, report.Nodes(count), figure) }
+		s.row(text, format.Whole(get(report.Rate)), format.Duration(get(report.CPU)), format.Whole(get(report.Bytes)),
+			format.Tenths(get(report.IdleCPU))+" %")
+	}
+	row(waitingRedis.Text, waitingRedis, report.RedisServers)
+	for _, count := range report.NodeCounts {
+		row(format.Whole(float64(count))+" nodes", goClient, count)
+	}
+	s.comparisonErrors(waitingRedis)
+	s.comparisonErrors(goClient)
 }

@@ -141,6 +141,8 @@ public final class SessionServlet extends HttpServlet {
                 primary += entry.isPrimary() ? 1 : 0;
                 backup += entry.isBackup() ? 1 : 0;
             }
+        } else {
+            primary = manager.getActiveSessions();
         }
         return manager.getClass().getName() + " " + others + " " + primary + " " + backup;
     }
