@@ -77,8 +77,7 @@ EXAMPLES
 			if r.Complete && block > 0 {
 				r.Blocked = block.String()
 			} else if r.Complete && r.Sessions == 0 {
-				err = exit.Explain(replica.ErrNotFound, "%q has no session: 'sessnode sessions -by user' lists the users; "+
-					"sessions of Redis libraries get one from -redis-sessions, a user: rule or SESSION.LOGIN", r.User)
+				err = noSessionOf(user, where.conn.App)
 			}
 			if *asJSON {
 				return cmp.Or(err, display.PrintJSON(std.Out, r))
@@ -95,6 +94,16 @@ type logoutReport struct {
 	Applications map[string]int `json:"applications"`      // the same, by application
 	Blocked      string         `json:"blocked,omitempty"` // Blocked is for how long the user gets no new session.
 	Complete     bool           `json:"complete"`          // no session of the user is left
+}
+
+// noSessionOf returns the error for a logout that has found nothing. app is the value of -app.
+func noSessionOf(user, app string) error {
+	where := ":"
+	if app != "" {
+		where = fmt.Sprintf(" in application %q: 'sessnode sessions -by app' lists the applications, and", app)
+	}
+	return exit.Explain(replica.ErrNotFound, "%q has no session%s 'sessnode sessions -by user' lists the users; "+
+		"sessions of Redis libraries get one from -redis-sessions, a user: rule or SESSION.LOGIN", user, where)
 }
 
 // incompleteLogout returns an error if sessions may be left on members that were not reached.

@@ -75,7 +75,7 @@ func exportRules(ctx context.Context, std *display.Streams, c *client.Client, gi
 }
 
 // replaceAdvice says how to name the keys that an export may delete.
-const replaceAdvice = "name the database and the pattern, as in -to redis://HOST:6379/0 -match 'sess:*' -replace"
+const replaceAdvice = "name the database and the pattern together with -replace, as in -to redis://HOST:PORT/DATABASE -match PATTERN -replace"
 
 // explain gives the error of an export its remedy and its exit code, and says in what state Redis is.
 func (r redisExportReport) explain(err error) error {
