@@ -42,6 +42,7 @@ func adviceAfter(t *testing.T, libraries, rulesText string, keys ...string) []st
 func TestUnprotectedSessionsAreReported(t *testing.T) {
 	for _, c := range []struct{ libraries, key, want string }{
 		{"", "myapp:sess:B64", "-redis-sessions express=myapp:sess: "},
+		{"express", "myapp:B64", "add your library as NAME=myapp: to -redis-sessions, or"},
 		{"", "myapp:B64", "add your library to -redis-sessions, or -redis-rules 'pooled=myapp:[^:]{32}'"},
 		{"", "sf_sMD5", "-redis-sessions symfony "},
 		{"", "better-auth:ALNUM", "-redis-sessions better-auth "},

@@ -77,6 +77,9 @@ func (s *Server) showRules() (stop func()) {
 	for _, w := range s.conf.Rules.set.LifetimeWarnings() {
 		s.conf.Log.Warn("redis: a lifetime rule seems to miss the sessions", "warning", w.Text)
 	}
+	for _, w := range s.conf.Rules.set.IneffectiveRules() {
+		s.conf.Log.Warn("redis: a rule seems to have no effect", "warning", w.Text)
+	}
 	rules := &s.conf.Rules
 	settings := rulereport.Settings{Libraries: rules.libraries, Rules: rules.text, Digest: rulereport.DigestOf(rules.String())}
 	stops := []func(){s.showWarnings()}

@@ -149,7 +149,8 @@ func (s *Server) showWarnings() (stop func()) {
 	}); ok {
 		return n.ShowWarnings(func() []string {
 			set := &s.conf.Rules.set
-			advice := slices.Concat(s.advisor.Warnings(), set.MergeWarnings(), set.MergeNameWarnings(), set.MergeRisks(), set.LifetimeWarnings())
+			advice := slices.Concat(s.advisor.Warnings(), set.MergeWarnings(), set.MergeNameWarnings(), set.MergeRisks(),
+				set.LifetimeWarnings(), set.IneffectiveRules())
 			slices.SortFunc(advice, warning.Compare) // Both may name the same library.
 			return warning.Texts(slices.Concat(slices.Compact(advice), s.warnings(), s.hub.Warnings()))
 		})

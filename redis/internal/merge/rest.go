@@ -13,6 +13,11 @@ import (
 // So the entries that are not named count as one, the rest, and a write replaces all of the stored rest or none of it. The library's
 // incidental entries go where the rest goes. They are left out of its hash, so changing only them is no change.
 
+// CanName reports whether an entry is merged by itself if Named has it.
+func (k Key) CanName(name string) bool {
+	return k.isNameable(&userpath.Entry{Name: []byte(name), Place: placeOfStamp(k.Library)})
+}
+
 // nameOfRest returns the hash that stands for the rest in stamps and states, or none. It differs between sets of names, so that a node
 // can tell whether a stamp was made with its own.
 func (k Key) nameOfRest() hash {

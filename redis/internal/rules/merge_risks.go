@@ -14,7 +14,7 @@ func (r *Set) MergeRisks() (all []warning.Warning) {
 			case keys.obstacle != "" || !mayOverlap(keys.pattern, keys.glob, rule.Pattern):
 			case rule.Kind == mergeKind && !r.isSuperseded(rule, keys):
 				all = append(all, warning.MergeMixesEntries.With(rule.String()))
-			case rule.hasRest() && !r.knowsUser(rule, keys):
+			case rule.hasRest() && r.userPathUnder(rule, keys) == "":
 				all = append(all, warning.MergeLacksUser.With(keys.use.Name, userRulePrefix+"PATH="+keys.use.Prefix+"*"))
 			}
 		}
@@ -28,9 +28,14 @@ func (r *Set) isSuperseded(rule *mergeRule, keys *libraryKeys) bool {
 	return slices.ContainsFunc(r.merges, func(other *mergeRule) bool { return other.Kind != mergeKind && other.covers(rule, keys) })
 }
 
-// knowsUser reports whether a library's keys under a merge rule have a path for their user.
-func (r *Set) knowsUser(rule *mergeRule, keys *libraryKeys) bool {
-	return keys.use.User != "" || slices.ContainsFunc(r.users, func(user *PathRule) bool { return user.covers(rule, keys) })
+// userPathUnder returns the path of the user in a library's keys under a merge rule, or "" if some of them may have none.
+func (r *Set) userPathUnder(rule *mergeRule, keys *libraryKeys) string {
+	for _, user := range r.users {
+		if user.covers(rule, keys) {
+			return user.Path
+		}
+	}
+	return keys.use.User
 }
 
 // covers reports whether r matches all of a library's keys under a merge rule, as far as the texts of the patterns show that.

@@ -129,6 +129,10 @@ func unprotectedWarning(rules *Set, g *libraries.Group) warning.Warning {
 		}
 		longestFirst = append(longestFirst, describe(keys, remedy, off))
 	}
+	if g.Named == nil && len(rules.Uses) > 0 { // A library that is already named may only lack its prefix.
+		remedy := "your library as " + usertext.ShellWord("NAME="+g.Prefix) + " to -redis-sessions, or " + rule
+		longestFirst = append(longestFirst, describe(keys, remedy, off))
+	}
 	if g.Named == nil {
 		longestFirst = append(longestFirst, describe(keys, "your library to -redis-sessions, or "+rule, off))
 	}
