@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"net/http/cookiejar"
 	"net/http/httptest"
 	"sync"
 	"testing"
@@ -20,7 +21,7 @@ import (
 func TestSessionSurvives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network, nodes, c := startCluster(t)
-		b := browser{site: client.NewManager(c, client.Cookie{}).Wrap(http.HandlerFunc(countVisits))}
+		b := newBrowser(t, client.NewManager(c, client.Cookie{Name: "sid"}).Wrap(http.HandlerFunc(countVisits)))
 		b.visit(t, "visit 1")
 
 		network.Isolate(b.primary(t, c)) // Cut off the node that serves this session.
@@ -72,38 +73,50 @@ func startCluster(t *testing.T) (*simnet.Network, map[string]*node.Node, *client
 
 	socket, err := network.Listen("127.0.0.4:0")
 	must(t, err)
+	// If you give the nodes a longer Lease, give the client a Timeout of several leases, so that a request outlasts the failover.
 	c, err := client.Dial(t.Context(), client.Config{Nodes: hosts, PacketConn: socket, Log: quiet})
 	must(t, err)
 	t.Cleanup(func() { must(t, c.Close()) })
 	return network, nodes, c
 }
 
-// browser visits a site, and keeps its session cookie.
+// browser visits a site, and keeps its cookies.
 type browser struct {
-	site   http.Handler
-	cookie *http.Cookie
+	site http.Handler
+	jar  *cookiejar.Jar
+}
+
+func newBrowser(t *testing.T, site http.Handler) *browser {
+	jar, err := cookiejar.New(nil)
+	must(t, err)
+	return &browser{site: site, jar: jar}
+}
+
+func (b *browser) request() *http.Request {
+	r := httptest.NewRequest(http.MethodGet, "https://example.org/", nil)
+	for _, cookie := range b.jar.Cookies(r.URL) {
+		r.AddCookie(cookie)
+	}
+	return r
 }
 
 func (b *browser) visit(t *testing.T, want string) {
 	t.Helper()
-	r := httptest.NewRequest(http.MethodGet, "https://example.org/", nil)
-	if b.cookie != nil {
-		r.AddCookie(b.cookie)
-	}
+	r := b.request()
 	w := httptest.NewRecorder()
 	b.site.ServeHTTP(w, r)
 	if got := w.Body.String(); got != want {
 		t.Fatalf("got status %d and %q, want %q", w.Code, got, want)
 	}
-	if cookies := w.Result().Cookies(); len(cookies) > 0 {
-		b.cookie = cookies[0]
-	}
+	b.jar.SetCookies(r.URL, w.Result().Cookies())
 }
 
 // primary returns the host of the node that serves the browser's session.
 func (b *browser) primary(t *testing.T, c *client.Client) string {
 	t.Helper()
-	where, err := c.Locate(t.Context(), b.cookie.Value)
+	cookie, err := b.request().Cookie("sid")
+	must(t, err)
+	where, err := c.Locate(t.Context(), cookie.Value)
 	must(t, err)
 	return where.Primary.Name
 }

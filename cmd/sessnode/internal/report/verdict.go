@@ -42,7 +42,7 @@ func findingsOf(own node.Status, members []node.Status) verdict.Findings {
 				found.Add(m.Name, "it runs, but "+own.Node+" has no connection to it")
 			}
 		case m.Connected:
-			found.Add(m.Name, "no answer to this command, although "+own.Node+" is connected to it: run the command on that member's machine")
+			found.Add(m.Name, "no answer to this command, although "+own.Node+" is connected to it: if it still runs, run the command on its machine")
 		default:
 			found.AddSilent(m.Name)
 		}

@@ -19,7 +19,7 @@ func TestVerdictCoversAllMembers(t *testing.T) {
 		{cut, `"node": "b", "reason": "its disk is damaged"`, one + "b: not ready: its disk is damaged"},
 		{cut, `"node": "b", "ready": true`, one + "b: it runs, but a has no connection to it"},
 		{cut, ``, one + "b: no answer to this node, so its figures are missing: check its process and the network to it"},
-		{linked, ``, one + "b: no answer to this command, although a is connected to it: run the command on that member's machine"},
+		{linked, ``, one + "b: no answer to this command, although a is connected to it: if it still runs, run the command on its machine"},
 	} {
 		var all []node.Status
 		if err := json.Unmarshal([]byte(`[{"node": "a", "ready": true, `+test.own+`}, {`+test.other+`}]`), &all); err != nil {
