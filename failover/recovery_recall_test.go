@@ -53,23 +53,7 @@ func TestDrainWaitsForTheDisk(t *testing.T) {
 // A restarted backup leaves its disk unread, because the primary runs. A candidate's question then brings a later claim whose replicas have
 // all failed. The disk may have a logout that the former primary has discarded, so it must be read before another copy is revived.
 func TestSpareCopyIsReadBeforeASlotIsRevived(t *testing.T) {
-	w := formed(t, worldConfig{seed: 1, nodes: 3, slots: 16, backups: 1, expect: 3, settle: time.Minute, stores: true})
-	id, backup, third := w.leading("n1")
-	slot, former := replica.SlotOf(id, w.cfg.slots), w.nodes[backup].self.Boot
-	w.commitAndWait(id, creates)
-	w.run(unsavedFor)
-	w.hooks.drop = func(_, _ *simNode, m replica.Message) bool {
-		_, isSnapshot := m.(*replica.Snapshot)
-		return isSnapshot
-	}
-	w.kill(backup, time.Millisecond)
-	w.restart(backup)
-	w.run(3 * time.Second)
-	n := w.nodes[backup]
-	if n.core.Unread(slot) || n.core.Copies(slot) {
-		w.fail("%s has not left its copy on the disk:\n%s", backup, w.describe(slot))
-	}
-
+	w, n, slot, former, third := withSpareCopy(t)
 	later := n.core.Claim(slot)
 	later.Epoch, later.Primary, later.Backups = later.Epoch+100, former, nil
 	ask := &replica.Ask{Round: 1, Slots: []replica.AskedSlot{{Slot: slot, Known: later}}}
@@ -80,4 +64,48 @@ func TestSpareCopyIsReadBeforeASlotIsRevived(t *testing.T) {
 	if got := answer.Slots[0].Verdict; got != replica.Busy {
 		t.Errorf("got the verdict %v, want busy", got)
 	}
+}
+
+// A later claim names n1 as the backup of a failed primary, but n1 cannot take over. The node with the spare copy refuses other candidates
+// until it has read that copy, so the slot would stay closed for good if it still relied on n1.
+func TestSpareCopyOfALostSlotIsReadAlthoughAReplicaRuns(t *testing.T) {
+	w, n, slot, former, _ := withSpareCopy(t)
+	w.hooks.drop = func(_, _ *simNode, m replica.Message) bool {
+		switch m.(type) {
+		case *replica.Snapshot, *replica.Ask, *replica.Claims, *replica.Fenced:
+			return true
+		}
+		return false
+	}
+	running := w.nodes["n1"].self.Boot
+	later := n.core.Claim(slot)
+	later.Epoch, later.Primary, later.Backups = later.Epoch+100, former, []replica.Boot{running}
+	w.step(n, func(now replica.Instant, fx *replica.Effects) {
+		n.core.Receive(now, running, &replica.Claims{Claims: []replica.Claim{later}}, fx)
+	})
+	w.run(5 * time.Second)
+	if n.core.Role(slot) != replica.Holder {
+		w.fail("%s has not read its copy:\n%s", n.name, w.describe(slot))
+	}
+}
+
+// withSpareCopy restarts the backup n of a slot that n1 leads, and keeps snapshots from it. former is its earlier incarnation.
+func withSpareCopy(t *testing.T) (w *world, n *simNode, slot uint32, former replica.Boot, third string) {
+	w = formed(t, worldConfig{seed: 1, nodes: 3, slots: 16, backups: 1, expect: 3, settle: time.Minute, stores: true})
+	id, backup, third := w.leading("n1")
+	slot, former = replica.SlotOf(id, w.cfg.slots), w.nodes[backup].self.Boot
+	w.commitAndWait(id, creates)
+	w.run(unsavedFor)
+	w.hooks.drop = func(_, _ *simNode, m replica.Message) bool {
+		_, isSnapshot := m.(*replica.Snapshot)
+		return isSnapshot
+	}
+	w.kill(backup, time.Millisecond)
+	w.restart(backup)
+	w.run(3 * time.Second)
+	n = w.nodes[backup]
+	if n.core.Unread(slot) || n.core.Copies(slot) {
+		w.fail("%s has not left its copy on the disk:\n%s", backup, w.describe(slot))
+	}
+	return w, n, slot, former, third
 }
