@@ -72,3 +72,21 @@ func TestSaveOfDroppedCopyConfirmsNoLogout(t *testing.T) {
 	r.step(1, func(s *Slot, fx *Effects) { s.Saved(r.now, s.Save(r.now.Mono), fx) })
 	r.wantStatus(logout, StatusOK)
 }
+
+// The store has a part of a snapshot. A save that continued it would replace the complete copy on disk by that part.
+func TestCopyThatIsRestoredTwiceDoesNotCompleteAPartialOne(t *testing.T) {
+	r := newRig(t, 0, func(c *Config) { c.Store = &Store{} })
+	s := r.primary()
+	copy, claim := s.describeCopy(), s.claim
+	s.Drop()
+	s.role = Learner
+	partial := s.Save(r.now.Mono)
+	s.Saved(r.now, partial, &Effects{})
+	for range 2 {
+		s.Drop()
+		s.Restored(*copy, claim)
+	}
+	if next := s.Save(r.now.Mono); partial.Complete || !next.Begins {
+		t.Errorf("the snapshot is complete: %t, and the next save begins a copy: %t; want false and true", partial.Complete, next.Begins)
+	}
+}
