@@ -97,6 +97,7 @@ func TestReturningNodeIsNeitherAskedNorBelieved(t *testing.T) {
 				defer c.Close()
 				if len(tc.claim.Emptied) == 0 {
 					f.nodes[0].push(f.claim(3, 1))
+					time.Sleep(10 * time.Millisecond) // Layouts that are sent at the same instant arrive in either order.
 				}
 				refuse := status(replica.StatusUnavailable, replica.Claim{})
 				f.nodes[0].says(inTurn(refuse, refuse, ok))
@@ -109,6 +110,23 @@ func TestReturningNodeIsNeitherAskedNorBelieved(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The client follows the assignment of n2 while it knows no higher one. The higher one arrives before the reply of n2.
+func TestStalePrimaryIsNotBelievedAfterAHigherAssignment(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, f *fakeCluster) {
+		c := f.dial(f.config())
+		defer c.Close()
+		f.nodes[0].says(after(100*time.Millisecond, replica.StatusOK))
+		f.nodes[1].says(after(50*time.Millisecond, replica.StatusNotFound))
+		f.nodes[1].push(f.claim(2, 2))
+		time.Sleep(10 * time.Millisecond)
+		time.AfterFunc(10*time.Millisecond, func() { f.nodes[0].push(f.claim(3, 1)) })
+		wantLoad(t, c, nil)
+		if len(f.nodes[1].requests()) == 0 {
+			t.Error("the stale primary got no request")
+		}
+	})
 }
 
 // A deposed primary replies late, and its successor has refused the commit meanwhile.
