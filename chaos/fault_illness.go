@@ -20,8 +20,9 @@ const (
 	slowNodeDelay  = 150 * time.Millisecond // slowNodeDelay applies in each direction, so the round trip equals the default lease.
 	slowNodeJitter = 30 * time.Millisecond
 
+	// Five outages and a failover must fit into the ten seconds of G13. A node that flaps less often is set aside later.
 	flappingNodeDown = 700 * time.Millisecond
-	flappingNodeUp   = 1500 * time.Millisecond
+	flappingNodeUp   = 800 * time.Millisecond
 )
 
 const (

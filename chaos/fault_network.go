@@ -139,17 +139,15 @@ func (s *runState) flap(fault activeFault, links []lab.Link, down, up time.Durat
 	var dropped uint64
 	var failed error
 	stop := background.Go(context.Background(), func(ctx context.Context) { // ends when the fault does, which joins it
-		for failed == nil {
-			pause := up
+		pause := down
+		for failed == nil && sleep.For(ctx, pause) {
 			if f != nil {
 				n, err := ending(f)(ctx)
 				dropped, failed, f = dropped+n, err, nil
+				pause = up
 			} else {
 				f, failed = s.lab.Begin(damage)
 				pause = down
-			}
-			if !sleep.For(ctx, pause) {
-				break
 			}
 		}
 		if f != nil {

@@ -32,7 +32,7 @@ const (
 	Rolling Kind = "rolling" // *: each node restarts in turn, and is down for the duration
 
 	SlowNode     Kind = "slow-node"     // a node, or primary: its round trip to all others is 300 ms
-	FlappingNode Kind = "flapping-node" // likewise: it is cut off from all others for 0.7 s, every 2.2 s
+	FlappingNode Kind = "flapping-node" // likewise: it is cut off from all others for 0.7 s, every 1.5 s
 
 	Blackout Kind = "blackout" // *: SIGKILL to all nodes at once; they restart from their disks at the end
 	PowerCut Kind = "powercut" // *: the same, and unsynced writes are lost

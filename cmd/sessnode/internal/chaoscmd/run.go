@@ -91,7 +91,7 @@ disaster with one flipped bit, is never generated.
 Also never generated are mtu (size=1280 icmp=yes), egress-drop (share=5%), no-route and rebind. If a schedule has only
 these and reorder, no request may fail and no slot may fail over.
 
-Nor are slow-node, a round trip of 300 ms, and flapping-node, an outage of 0.7 s every 2.2 s. Give them 15 s or more.
+Nor are slow-node, a round trip of 300 ms, and flapping-node, an outage of 0.7 s every 1.5 s. Give them 15 s or more.
 The others must set that node aside, and from ten seconds on no request may fail.
   5s slow-node node-2 20s                       5s flapping-node primary 20s
 
