@@ -34,7 +34,8 @@ func TestFirstRosterWaitsForRememberedMembers(t *testing.T) {
 // that it has continued their slots.
 func TestFirstRosterHasTheClaimsOnDisk(t *testing.T) {
 	w, ids := guarded(t, worldConfig{seed: 1, nodes: 3, stores: true})
-	id := ids[w.onlyOn("n1", "n2")[0]]
+	slot := w.onlyOn("n1", "n2")[0]
+	id := ids[slot]
 	w.leave("n2")
 	w.leave("n3")
 	w.hooks.drop = func(_, to *simNode, m replica.Message) bool { // They stop before they hear of a later claim.
@@ -44,6 +45,7 @@ func TestFirstRosterHasTheClaimsOnDisk(t *testing.T) {
 	w.run(5 * time.Second)
 	w.side(2, "n1").set(id, "n", "new")
 	w.run(unsavedFor)
+	continued := w.nodes["n1"].core.Claim(slot)
 	w.kill("n1", time.Second)
 	for _, name := range []string{"n2", "n3", "n1"} {
 		w.restart(name)
@@ -51,6 +53,9 @@ func TestFirstRosterHasTheClaimsOnDisk(t *testing.T) {
 	w.runUntil(5*time.Second, func() bool { return len(w.voters("n1")) > 0 })
 	w.leaveAndWait("n1")
 	w.run(10 * time.Second)
+	if known := w.nodes["n2"].core.Claim(slot); continued.Above(known) {
+		w.fail("n2 knows only %s, but n1 has continued the slot under %s", brief(known), brief(continued))
+	}
 	if got := w.try(read(id), "n2", "n3"); !got.Status.Retryable() {
 		w.fail("the slot is served without n1: %v", got.Err())
 	}

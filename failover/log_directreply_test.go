@@ -137,6 +137,8 @@ func TestTombstoneWaitsForASlowOffer(t *testing.T) {
 	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
 	backup := r.backups[0]
 	r.fate = r.mute(r.primary)
+	unreplicated := r.client.commit(r.id, false, replica.Change{Name: "w", Value: []byte("x")})
+	r.send(r.primary, &replica.Request{Commit: unreplicated}) // A successor that has all writes would get no offer.
 	r.await("the backup leads", 3*time.Second, func() bool { return r.serves(backup, r.slot) })
 	deletion := r.client.commit(r.id, false, replica.Change{Name: "v", Delete: true})
 	deletion.Configure, deletion.Deadline = true, 1
@@ -149,6 +151,9 @@ func TestTombstoneWaitsForASlowOffer(t *testing.T) {
 		return pass
 	}
 	r.run(5 * time.Minute)
+	if role := r.primary.core.Role(r.slot); role != replica.Holder {
+		t.Fatalf("the former primary has the role %v, so it offers nothing", role)
+	}
 	r.fate = nil
 	r.await("its copy is merged", 5*time.Second, func() bool { return r.primary.core.Role(r.slot) != replica.Holder })
 	a = &answer{}

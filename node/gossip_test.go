@@ -71,17 +71,22 @@ func TestRumourRemovesNoMemberThatAnswers(t *testing.T) {
 // A node that was cut off has failed many probes. If its health score stayed high, it would notice the next crash several times later.
 func TestGossipRecoversFromFailedProbes(t *testing.T) {
 	testenv.Slow(t)
-	runCluster(t, 5, nil, func(c *cluster) {
-		c.wait(10 * time.Second)
+	// No probe is skipped for a second after any gossip. With the default lease, those probes alone would mostly lower the score to zero.
+	withRareProbes := func(cfg *node.Config) {
+		cfg.Lease = 2 * time.Second
+		cfg.KeepIllMembers = true
+	}
+	runCluster(t, 5, withRareProbes, func(c *cluster) {
+		c.wait(30 * time.Second)
 		n := c.nodes[0].node
 		for range 4 { // The gossip after an outage causes a varying number of probes, which may suffice by chance.
 			c.net.Isolate(host(1))
-			time.Sleep(10 * time.Second)
+			time.Sleep(time.Minute)
 			if n.GossipHealthScore() == 0 {
 				c.t.Fatal("the outage has not raised the health score")
 			}
 			c.net.Heal()
-			time.Sleep(8 * time.Second)
+			time.Sleep(time.Minute)
 			if got := n.GossipHealthScore(); got != 0 {
 				c.t.Errorf("the health score is %d, want 0", got)
 			}
