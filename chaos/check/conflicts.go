@@ -137,7 +137,10 @@ func (j *Judge) whyInvalid(s *session, c *history.Conflict) string {
 // mayBeMadeTwice reports whether both sides of a partition may have executed one request, each with its own timestamp. That happens if the
 // client could reach both, and retried on a second node because the first did not answer.
 func (j *Judge) mayBeMadeTwice(o *history.Operation) bool {
-	return !isPrompt(o) && slices.ContainsFunc(j.windows, func(w window) bool { return w.overlaps(o.Invoked, o.Returned) && w.side(o) < 0 })
+	return !isPrompt(o) && slices.ContainsFunc(j.windows, func(w window) bool {
+		couldReachBoth := w.side(o) < 0 || o.Invoked < w.parted
+		return couldReachBoth && w.overlaps(o.Invoked, o.Returned)
+	})
 }
 
 // mayHaveUnansweredEffect reports whether a request may have taken effect on one side of a partition before another side answered it.

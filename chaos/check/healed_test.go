@@ -127,6 +127,16 @@ func TestHealed(t *testing.T) {
 			2-3 e write s.r=1 ok stamp=x
 			conflict s.r lost=z kept=x
 			final 9 n1 s r:1`},
+		{name: "or one that sent it before the cut was complete", want: OK, text: `
+			split 1-5-6 n1,c|n2,d parted=1.02
+			1.01-3 c write s.r=1 ok stamp=x
+			conflict s.r lost=z kept=x
+			final 9 n1 s r:1`},
+		{name: "it sent it after the cut was complete", want: Violated, says: "no write has the stamp z", text: `
+			split 1-5-6 n1,c|n2,d parted=1.02
+			1.03-3 c write s.r=1 ok stamp=x
+			conflict s.r lost=z kept=x
+			final 9 n1 s r:1`},
 		{name: "it had an answer at once, and asked one side", want: Violated, says: "no write has the stamp z", text: `
 			split 1-5-6 n1,c|n2,d
 			2-2.01 e write s.r=1 ok stamp=x
