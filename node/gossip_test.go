@@ -76,17 +76,22 @@ func TestGossipRecoversFromFailedProbes(t *testing.T) {
 		cfg.Lease = 2 * time.Second
 		cfg.KeepIllMembers = true
 	}
-	runCluster(t, 5, withRareProbes, func(c *cluster) {
+	t.Run("default lease", func(t *testing.T) { checkHealthScoreRecovers(t, nil, 10*time.Second, 8*time.Second) })
+	t.Run("rare probes", func(t *testing.T) { checkHealthScoreRecovers(t, withRareProbes, time.Minute, time.Minute) })
+}
+
+func checkHealthScoreRecovers(t *testing.T, change func(*node.Config), outage, recovery time.Duration) {
+	runCluster(t, 5, change, func(c *cluster) {
 		c.wait(30 * time.Second)
 		n := c.nodes[0].node
 		for range 4 { // The gossip after an outage causes a varying number of probes, which may suffice by chance.
 			c.net.Isolate(host(1))
-			time.Sleep(time.Minute)
+			time.Sleep(outage)
 			if n.GossipHealthScore() == 0 {
 				c.t.Fatal("the outage has not raised the health score")
 			}
 			c.net.Heal()
-			time.Sleep(time.Minute)
+			time.Sleep(recovery)
 			if got := n.GossipHealthScore(); got != 0 {
 				c.t.Errorf("the health score is %d, want 0", got)
 			}
