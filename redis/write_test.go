@@ -267,6 +267,11 @@ func TestKeysSetAgainKeepNothingOfTheirEarlierLife(t *testing.T) {
 		each("DEL h# s# → 2\nPEXPIRE sess:# 1 → 1")
 		time.Sleep(time.Second)
 		each("HSET h# both 2 → 1\nHSET s# new 1 → 1\nHSET sess:# new 1 → 1")
+		// The member offers its copy of a slot only if the others may lack one of its writes, so it gets some in every slot.
+		cutOff := c.doors[2].dial(t)
+		for i := range 200 {
+			cutOff.transcript(fmt.Sprintf("SET other%d 1 → OK", i))
+		}
 		c.Heal()
 		time.Sleep(time.Minute)
 		each("HGETALL h# → [both 2]\nHGETALL s# → [new 1]\nHGETALL sess:# → [new 1]")
