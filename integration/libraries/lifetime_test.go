@@ -142,6 +142,10 @@ func (v *visitor) writeUntilTooOld(r *ageResult) {
 		finish = finishNext
 	})
 	finish()
+	if r.outlived.Load() {
+		// The revived session has a limit of its own. A login that reuses the id would end with it, so that limit must pass first.
+		time.Sleep(maximumAge)
+	}
 	v.logIn()
 }
 
