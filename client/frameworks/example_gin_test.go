@@ -20,8 +20,9 @@ func siteWithManager(store client.Store, addRoutes func(*gin.Engine)) http.Handl
 	engine.Use(func(c *gin.Context) { // This must come after gin.Recovery, and before your routes.
 		panicked := true
 		defer func() {
-			if panicked {
+			if panicked && !c.Writer.Written() {
 				client.FromContext(c.Request.Context()).Discard()
+				c.Status(http.StatusInternalServerError) // gin omits this after some panics.
 			}
 		}()
 		c.Next()

@@ -62,21 +62,30 @@ func ginSessionsRoutes(e *gin.Engine) {
 	})
 }
 
-// post returns the body of the response, and the cookie that the browser has afterwards.
-func post(site http.Handler, cookie, path, form string) (body, nextCookie string) {
+func respond(site http.Handler, cookie, path, form string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(http.MethodPost, "https://example.org"+path, strings.NewReader(form))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	r.Header.Set("Cookie", cookie)
 	w := httptest.NewRecorder()
 	site.ServeHTTP(w, r)
+	return w
+}
+
+// post returns the body of the response, and the cookie that the browser has afterwards.
+func post(site http.Handler, cookie, path, form string) (body, nextCookie string) {
+	w := respond(site, cookie, path, form)
 	nextCookie, _, _ = strings.Cut(w.Header().Get("Set-Cookie"), ";")
 	return w.Body.String(), cmp.Or(nextCookie, cookie)
 }
 
-func TestGinExample(t *testing.T) {
+func silenceGin() {
 	gin.SetMode(gin.ReleaseMode)
 	gin.DefaultWriter = io.Discard
 	gin.DefaultErrorWriter = io.Discard
+}
+
+func TestGinExample(t *testing.T) {
+	silenceGin()
 	for name, site := range map[string]http.Handler{
 		"manager":              siteWithManager(clienttest.NewStore(), managerRoutes),
 		"gin-contrib sessions": siteWithGinSessions(clienttest.NewStore(), ginSessionsRoutes),
@@ -104,5 +113,37 @@ func TestGinExample(t *testing.T) {
 			post(site, bob, "/theme", "theme=late")
 			wantShown("the logout", bob, "/")
 		})
+	}
+}
+
+// gin cannot take back a response, and it sends status 200 after some panics. Neither may report a discarded change as a success.
+func TestGinStatusAgreesWithSessionAfterPanic(t *testing.T) {
+	silenceGin()
+	site := siteWithManager(clienttest.NewStore(), func(e *gin.Engine) {
+		managerRoutes(e)
+		e.POST("/answer-first", func(c *gin.Context) {
+			if err := client.Set(client.FromContext(c.Request.Context()), "theme", c.PostForm("theme")); err != nil {
+				t.Error(err)
+			}
+			c.String(http.StatusOK, "saved")
+			panicIfAsked(c)
+		})
+	})
+	for _, want := range []struct {
+		path   string
+		status int
+		shown  string
+	}{
+		{"/theme", http.StatusInternalServerError, "/dark"},
+		{"/answer-first", http.StatusOK, "/light"},
+	} {
+		for why := range panics {
+			_, cookie := post(site, "", "/theme", "theme=dark")
+			status := respond(site, cookie, want.path, "theme=light&panic="+why).Code
+			shown, _ := post(site, cookie, "/show", "")
+			if status != want.status || shown != want.shown {
+				t.Errorf("%s with the panic %s: got status %d and %q, want %d and %q", want.path, why, status, shown, want.status, want.shown)
+			}
+		}
 	}
 }
