@@ -63,8 +63,8 @@ type Config struct {
 	TCP bool
 
 	// Join lists the seeds: the host:port of running members, or of the nodes that bootstrap the cluster together. It may include this
-	// node. A host name stands for all of its addresses, and srv+NAME for the targets of NAME's SRV records. Names are resolved while
-	// the node joins, and again while members are missing. If Join is empty, the node bootstraps a cluster immediately, unless
+	// node. A host name stands for all of its addresses, and srv+NAME for the targets of NAME's SRV records. Names are resolved every
+	// 30 s, and more often while members may be missing. If Join is empty, the node bootstraps a cluster immediately, unless
 	// StateDir records one.
 	Join []string
 	// Expect is how many nodes must meet to bootstrap a cluster. Default: a majority of Join plus this node. It is required if a name

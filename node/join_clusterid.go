@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/sessnode/sessnode/node/internal/seeds"
+	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 )
 
@@ -44,10 +45,7 @@ func (n *Node) followCluster(peer meta) {
 // live members. Node.mu is held.
 func (n *Node) mergeClusters(own, other []meta) {
 	id, theirs := n.core.Cluster(), other[0].cluster
-	own = slices.DeleteFunc(slices.Clone(own), func(m meta) bool {
-		isElsewhere := m.cluster != id && m.cluster != 0
-		return m.boot == n.self.Boot || isElsewhere
-	})
+	own = slices.DeleteFunc(slices.Clone(own), func(m meta) bool { return m.boot == n.self.Boot || n.isElsewhere(m) })
 	size := len(own) + 1
 	staysBehind := func(m meta) bool { return m.settings.join != n.members.joinDigest }
 	switch {
@@ -62,6 +60,20 @@ func (n *Node) mergeClusters(own, other []meta) {
 		"former", fmt.Sprintf("%016x", id))
 	n.core.MergeInto(theirs)
 }
+
+// noteClusterOf marks a live member that is announced with another cluster id. Say that A, B and C have each bootstrapped a cluster. A
+// takes the id of B, while B takes that of C. A refuses B's announcement, so it would list B under its former id for good, and neither
+// would accept the other's connections. The mark makes A search for B again, which repeats the merge. Node.mu is held.
+func (n *Node) noteClusterOf(peer meta) {
+	if n.hasOtherID(peer) && slices.ContainsFunc(n.members.alive, func(m replica.Member) bool { return m.Boot == peer.boot }) {
+		n.members.strayed[peer.addr] = true
+	}
+}
+
+// isElsewhere reports whether a live member may be in another cluster, as happens while clusters merge. Node.mu is held.
+func (n *Node) isElsewhere(m meta) bool { return n.hasOtherID(m) || n.members.strayed[m.addr] }
+
+func (n *Node) hasOtherID(m meta) bool { return m.cluster != 0 && m.cluster != n.ownCluster() }
 
 // isRelated reports whether a peer belongs in the same cluster as this node, whatever their cluster ids. After a change of -join a
 // known name is not enough, because unrelated clusters often use the same names. Node.mu is held.

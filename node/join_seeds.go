@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/warning"
 	"github.com/sessnode/sessnode/node/internal/seeds"
 )
 
@@ -24,6 +25,41 @@ type Names interface {
 
 // lookUpAtStart bounds New's wait for the first lookups.
 const lookUpAtStart = 2 * time.Second
+
+// lookupState is what a member remembers of its last lookups.
+type lookupState struct {
+	dueAt      time.Time
+	unresolved []string
+}
+
+// resolveIfDue resolves the names in Config.Join at every search while other nodes may be missing, and seldom otherwise. It logs when
+// names stop resolving, and when all resolve again.
+func (n *Node) resolveIfDue(ctx context.Context, last *lookupState) {
+	isAlone := len(n.gossip.alive()) == 1
+	mayMissNodes := isAlone || len(n.searchAddresses()) > 0 || len(last.unresolved) > 0
+	if mayMissNodes || !time.Now().Before(last.dueAt) {
+		n.seeds.Refresh(ctx, &n.tasks, joinPause)
+		last.dueAt = time.Now().Add(resolveInterval)
+	}
+	unresolved := n.seeds.Unresolved()
+	switch {
+	case ctx.Err() != nil, slices.Equal(unresolved, last.unresolved):
+	case len(unresolved) > 0:
+		n.log.Warn("names in -join do not resolve, so this node may not find the others: still trying", "error", errorLine(n.seeds.Err(), nil))
+	default:
+		n.log.Info("all names in -join resolve again")
+	}
+	last.unresolved = unresolved
+}
+
+// seedWarnings names the entries of Config.Join that do not resolve.
+func (n *Node) seedWarnings() []warning.Warning {
+	unresolved := n.seeds.Unresolved()
+	if len(unresolved) == 0 {
+		return nil
+	}
+	return []warning.Warning{warning.JoinUnresolved.With(strings.Join(unresolved, ", "))}
+}
 
 // listedOthers counts the other nodes in Config.Join, for the quorums. A host name counts as one node. Without Config.Expect, a name
 // that resolves to several nodes is an error, because their number may change.
@@ -62,19 +98,20 @@ func countByFamily(addrs []string) (v4, v6 int) {
 }
 
 // searchAddresses lists where missing members may be: the addresses in Config.Join and those of known members, except forgotten
-// ones and those at which a live member answers.
+// ones and those at which a live member of this cluster answers.
 func (n *Node) searchAddresses() []string {
 	all := n.seeds.All()
 	found := map[string]bool{}
-	for _, m := range n.gossip.alive() {
-		found[m.addr] = true
-	}
+	alive := n.gossip.alive()
 	n.mu.Lock()
 	for _, a := range n.members.known {
 		all = append(all, a.addr)
 	}
 	maps.Copy(found, n.members.forgotten)
 	maps.Copy(found, n.members.answered)
+	for _, m := range alive {
+		found[m.addr] = !n.isElsewhere(m)
+	}
 	n.mu.Unlock()
 	slices.Sort(all)
 	return slices.DeleteFunc(slices.Compact(all), func(a string) bool { return a == "" || found[a] || n.isOwn(a) })

@@ -81,7 +81,7 @@ func TestSeedsByName(t *testing.T) {
 	}
 }
 
-// While a member is missing its name is resolved again, and a new address searched. Otherwise no lookups are made.
+// While a member is missing its name is resolved again, and a new address searched. Otherwise each name is resolved twice a minute.
 func TestNamesAreFollowed(t *testing.T) {
 	dns := &fakeDNS{hosts: map[string]string{"one.test": "10.0.0.1", "two.test": "10.0.0.2"}}
 	join := []string{"one.test:7946", "two.test:7946"}
@@ -90,9 +90,10 @@ func TestNamesAreFollowed(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		before := dns.count()
 		time.Sleep(time.Minute)
-		if after := dns.count(); after != before {
+		if after := dns.count(); after-before > 2*len(join)*len(c.nodes) {
 			t.Errorf("%d look-ups while all are there", after-before)
 		}
+		before = dns.count()
 		c.kill(1)
 		dns.set("two.test", "10.0.0.9")
 		time.Sleep(10 * time.Second)
@@ -103,6 +104,51 @@ func TestNamesAreFollowed(t *testing.T) {
 			t.Errorf("%d look-ups in ten seconds with a member missing", after-before)
 		}
 	})
+}
+
+// Under Expect 1, nodes that DNS hides from each other bootstrap separate clusters. These merge, with their sessions, once it lists all.
+func TestClustersMergeOnceTheNameResolves(t *testing.T) {
+	const first, second = "10.0.0.1 10.0.0.2", "10.0.0.3 10.0.0.4"
+	for name, answers := range map[string][]string{
+		"one lookup fails":       {first, first, ""},
+		"all lookups fail":       {"", "", ""},
+		"the answers lack nodes": {first, first, second, second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var servers []*fakeDNS
+			withOwnDNS := func(c *node.Config) {
+				dns := &fakeDNS{hosts: map[string]string{"all.test": answers[len(servers)]}}
+				servers = append(servers, dns)
+				c.Join, c.Expect, c.Names = []string{"all.test:7946"}, 1, dns
+			}
+			runCluster(t, len(answers), withOwnDNS, func(c *cluster) {
+				isWarned := func(m *member) bool { return slices.Contains(m.node.Status().WarningIDs, "join-unresolved") }
+				time.Sleep(15 * time.Second)
+				var ids, hosts []string
+				for i, m := range c.nodes {
+					if got, want := isWarned(m), answers[i] == ""; got != want {
+						c.t.Errorf("node %d warns: %t, want %t", i+1, got, want)
+					}
+					ids = append(ids, writeCopies(c.t, m.node, 5, len(m.node.Status().Members))...)
+					hosts = append(hosts, strings.TrimSuffix(m.addr, ":7946"))
+				}
+				for _, dns := range servers {
+					dns.set("all.test", strings.Join(hosts, " "))
+				}
+				time.Sleep(40 * time.Second)
+				c.wait(time.Minute)
+				if slices.ContainsFunc(c.nodes, func(m *member) bool { return m.node.Cluster() != c.nodes[0].node.Cluster() }) {
+					c.t.Error("the nodes have different cluster ids")
+				}
+				for _, id := range ids {
+					load(c.t, c.nodes[0].node, id)
+				}
+				if slices.ContainsFunc(c.nodes, isWarned) {
+					c.t.Error("a node still warns, although the name resolves")
+				}
+			})
+		})
+	}
 }
 
 // For the quorum a name counts as one node, this node's own as none. A name with several nodes is refused without Expect.

@@ -120,6 +120,13 @@ func (d *Directory) Err() error {
 	return errors.Join(errs...)
 }
 
+// Unresolved returns the seeds whose last lookup has failed.
+func (d *Directory) Unresolved() []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(d.join), func(seed string) bool { return d.errs[seed] == nil })
+}
+
 // IsNumeric reports whether an address needs no lookup.
 func IsNumeric(addr string) bool {
 	_, err := netip.ParseAddrPort(addr)
