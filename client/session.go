@@ -21,6 +21,8 @@ type Session struct {
 
 	// find looks the session up. It closes over the context of the request, which lives as long as the Session.
 	find func() found
+	// requestErr is the method Err of that context.
+	requestErr func() error
 	// placeBy calls ManagerConfig.PlaceBy with the request; nil without PlaceBy.
 	placeBy func() string
 

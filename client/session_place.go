@@ -87,6 +87,8 @@ func (m *Manager) allOfPlace(ctx context.Context, name string) (sessions.Listing
 // DestroyByPlace destroys the sessions that ListByPlace lists, except keep. It lists again until none is left, and fails
 // with [ErrChanged] if new ones keep appearing. Other errors, and the effect on the request's own session, are as for [Manager.LogOut].
 func (m *Manager) DestroyByPlace(ctx context.Context, name string, keep *Session) (int, error) {
+	ctx, release := FromContext(ctx).outlastVisitor(ctx)
+	defer release()
 	logout := sessions.Logout{Store: m.store, App: m.app, Reason: replica.ReasonRevoked, Keep: keep.exemptFromLogout, End: m.endListed}
 	done, err := logout.Listed(ctx, func() (sessions.Listing, error) { return m.allOfPlace(ctx, name) })
 	if err == nil && done.Partial {

@@ -39,6 +39,9 @@ func (s *Session) Update(ctx context.Context, fn func() error) error {
 	if s == nil {
 		return ErrNotWrapped
 	}
+	fn = s.unlessCancelled(ctx, fn)
+	ctx, release := s.outlastVisitor(ctx)
+	defer release()
 	ctx, cancel, err := s.withTimeout(ctx)
 	if err != nil {
 		return err
@@ -63,6 +66,18 @@ func (s *Session) Update(ctx context.Context, fn func() error) error {
 		if err := pause(ctx, attempt, err); err != nil {
 			return err
 		}
+	}
+}
+
+// unlessCancelled makes fn fail if the handler has cancelled ctx by its end. outlastVisitor passes that on only after a moment, when the
+// commit could be on its way.
+func (s *Session) unlessCancelled(ctx context.Context, fn func() error) func() error {
+	return func() error {
+		err := fn()
+		if err == nil && s.isCancelledByHandler(ctx) {
+			return ctx.Err()
+		}
+		return err
 	}
 }
 

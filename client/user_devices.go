@@ -33,6 +33,8 @@ func (m *Manager) Devices(ctx context.Context, user string, current *Session) ([
 		own = current.state.id
 		current.mu.Unlock()
 	}
+	ctx, release := FromContext(ctx).outlastVisitor(ctx)
+	defer release()
 	found, _, err := m.user(user).Devices(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("list devices: %w", err)
@@ -48,6 +50,8 @@ func (m *Manager) Devices(ctx context.Context, user string, current *Session) ([
 // can be taken straight from a form. If that is the request's own session, the request continues as after [Manager.LogOut]. Errors are as
 // for [Manager.LogOut] and [Manager.Devices].
 func (m *Manager) EndDevice(ctx context.Context, user, handle string) (bool, error) {
+	ctx, release := FromContext(ctx).outlastVisitor(ctx)
+	defer release()
 	ended, err := outcomeOf(m.userToLogOut(user).EndDevice(ctx, handle))
 	return ended > 0, err
 }
@@ -72,6 +76,8 @@ type Logout struct {
 // majority or has lost all copies of a slot, and [ErrChanged] if programs of an earlier release kept logging the user in. A majority does
 // not see the logins that a cut-off minority has accepted since the cut.
 func (m *Manager) LogOut(ctx context.Context, l Logout) (int, error) {
+	ctx, release := FromContext(ctx).outlastVisitor(ctx)
+	defer release()
 	return outcomeOf(m.userToLogOut(l.User).LogOut(ctx, sessions.LogoutOptions{Keep: l.Keep.exemptFromLogout, Block: l.Block}))
 }
 

@@ -65,6 +65,20 @@ func TestStorage(t *testing.T) {
 	}
 }
 
+func TestDisconnectLosesNoChangeAndNoLogout(t *testing.T) {
+	gone, hangUp := context.WithCancel(t.Context())
+	hangUp()
+	store := clienttest.NewStore()
+	s := fiberstore.New(store)
+	err := errors.Join(s.SetWithContext(gone, "ann", []byte("1"), 0), s.SetWithContext(gone, "bob", []byte("2"), 0), s.DeleteWithContext(gone, "bob"))
+	if err != nil || store.Sessions() != 1 {
+		t.Fatalf("got %d sessions and %v, want 1", store.Sessions(), err)
+	}
+	if err := s.ResetWithContext(gone); err != nil || store.Sessions() != 0 {
+		t.Errorf("the reset has left %d sessions: %v", store.Sessions(), err)
+	}
+}
+
 // Reset removes every key of its application and none of another, called directly and through fiber.
 func TestReset(t *testing.T) {
 	store := clienttest.NewStore()

@@ -565,6 +565,21 @@ func TestDisconnectDoesNotStopSave(t *testing.T) {
 	g.holds("items", 1)
 }
 
+func TestDisconnectDoesNotStopLoad(t *testing.T) {
+	g := newRig(t)
+	q := g.begin()
+	q.s.Values["user"] = "ann"
+	if err := q.save(); err != nil {
+		t.Fatal(err)
+	}
+	gone, hangUp := context.WithCancel(t.Context())
+	hangUp()
+	s, err := g.store.New(g.begin().r.WithContext(gone), sessionName)
+	if err != nil || s.Values["user"] != "ann" {
+		t.Errorf("got %v and %v, want the session of ann", s.Values, err)
+	}
+}
+
 func TestExpiry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newRig(t)

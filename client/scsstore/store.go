@@ -37,7 +37,8 @@ func New(store client.Store) *Store {
 }
 
 // Store is an scs.Store, scs.CtxStore and scs.IterableStore. It is safe for concurrent use. Methods without a context
-// use the time limit of the client.Store.
+// use the time limit of the client.Store. The others also observe the context's deadline, but go on if it is cancelled, so that a
+// visitor who disconnects loses no change and no logout.
 type Store struct{ target adapter.Target }
 
 // errNoToken is not expected from scs, which gives every session a token before it commits.

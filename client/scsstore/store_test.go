@@ -185,10 +185,27 @@ func TestStore(t *testing.T) {
 	if err := s.Commit("token", nil, soon); !errors.Is(err, replica.ErrDestroyed) {
 		t.Errorf("commit to a deleted token = %v", err)
 	}
-	gone, cancel := context.WithCancel(t.Context())
-	cancel()
-	if _, _, err := s.FindCtx(gone, "token"); !errors.Is(err, context.Canceled) {
-		t.Errorf("find for nobody = %v", err)
+	late, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	if _, _, err := s.FindCtx(late, "token"); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("find after the deadline = %v", err)
+	}
+}
+
+func TestDisconnectLosesNoChangeAndNoLogout(t *testing.T) {
+	gone, hangUp := context.WithCancel(t.Context())
+	hangUp()
+	store := clienttest.NewStore()
+	sessions := scs.New()
+	sessions.Store = scsstore.New(store)
+	sessions.LoadAndSave(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		sessions.Put(r.Context(), "user", "ann")
+	})).ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(gone, http.MethodPost, "/", nil))
+	if got := store.Sessions(); got != 1 {
+		t.Fatalf("the login has left %d sessions, want 1", got)
+	}
+	if err := sessions.Iterate(gone, sessions.Destroy); err != nil || store.Sessions() != 0 {
+		t.Errorf("the logout has left %d sessions: %v", store.Sessions(), err)
 	}
 }
 

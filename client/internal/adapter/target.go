@@ -12,7 +12,8 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// Target says where an adapter keeps its sessions, and how.
+// Target says where an adapter keeps its sessions, and how. Its methods observe the deadline of a context but not its cancellation,
+// because session libraries pass them the request's context.
 type Target struct {
 	Store      client.Store
 	App        string // App is the namespace of the sessions. The default is the store's, or client.AppDefault.
@@ -54,6 +55,8 @@ func (t Target) Look(ctx context.Context, id string) (Found, error) {
 }
 
 func (t Target) load(ctx context.Context, l *replica.Load) (Found, error) {
+	ctx, release := sessions.IgnoreCancel(ctx)
+	defer release()
 	res, err := t.Store.Load(ctx, l)
 	switch err = cmp.Or(err, res.Err()); { // older stores report a rejection only in the Result
 	case errors.Is(err, replica.ErrDestroyed):
@@ -71,6 +74,8 @@ const commitsMax = 3
 // another may have applied it, Commit retries it with the same request id, so that it takes effect once. The error is
 // that of the store.
 func (t Target) Commit(ctx context.Context, c replica.Commit) error {
+	ctx, release := sessions.IgnoreCancel(ctx)
+	defer release()
 	c.Key.App, c.Durability = t.App, t.Durability
 	request, err := replica.NewRequestID(rand.Reader)
 	if err != nil {

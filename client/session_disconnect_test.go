@@ -1,0 +1,123 @@
+package client_test
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/replica"
+)
+
+const slowLoadTime = 10 * time.Millisecond
+
+// slowLoads is a store whose loads take long enough to be interrupted.
+type slowLoads struct{ *clienttest.Store }
+
+func (s slowLoads) Load(ctx context.Context, l *replica.Load) (replica.Result, error) {
+	time.Sleep(slowLoadTime)
+	return s.Store.Load(ctx, l)
+}
+
+type sessionAction func(context.Context, *client.Manager, *client.Session) error
+
+// asAnn logs ann in, and returns a function that runs an action in a further request of hers.
+func asAnn(t *testing.T) func(context.Context, sessionAction) error {
+	m := manager(t, client.ManagerConfig{Store: slowLoads{clienttest.NewStore()}, PlaceBy: func(*http.Request) string { return "acme" }})
+	login := httptest.NewRecorder()
+	m.Wrap(http.HandlerFunc(logIn)).ServeHTTP(login, httptest.NewRequest(http.MethodPost, "/?user=ann", nil))
+	return func(ctx context.Context, action sessionAction) (err error) {
+		r := httptest.NewRequestWithContext(ctx, http.MethodPost, "/", nil)
+		r.AddCookie(login.Result().Cookies()[0])
+		m.Wrap(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			err = action(r.Context(), m, client.FromContext(r.Context()))
+		})).ServeHTTP(httptest.NewRecorder(), r)
+		return err
+	}
+}
+
+// cancelledAfter returns a context that is cancelled after a time, or at once for zero.
+func cancelledAfter(ctx context.Context, d time.Duration) context.Context {
+	ctx, cancel := context.WithCancel(ctx)
+	time.AfterFunc(d, cancel)
+	synctest.Wait()
+	return ctx
+}
+
+// waysToLogOut all leave ann's browser without a user.
+var waysToLogOut = map[string]sessionAction{
+	"a change": func(_ context.Context, _ *client.Manager, s *client.Session) error { return client.SetPrincipal(s, "") },
+	"Commit": func(ctx context.Context, _ *client.Manager, s *client.Session) error {
+		changeErr := client.SetPrincipal(s, "")
+		_, err := s.Commit(ctx)
+		return errors.Join(changeErr, err)
+	},
+	"Update": func(ctx context.Context, _ *client.Manager, s *client.Session) error {
+		return s.Update(ctx, func() error { return client.SetPrincipal(s, "") })
+	},
+	"Lock": func(ctx context.Context, _ *client.Manager, s *client.Session) error {
+		_, err := s.Lock(ctx, client.LockOptions{Wait: time.Second})
+		return errors.Join(err, s.Destroy())
+	},
+	"LogOut": func(ctx context.Context, m *client.Manager, _ *client.Session) error {
+		_, err := m.LogOut(ctx, client.Logout{User: "ann"})
+		return err
+	},
+	"EndDevice": func(ctx context.Context, m *client.Manager, s *client.Session) error {
+		devices, err := m.Devices(ctx, "ann", s)
+		if err == nil {
+			_, err = m.EndDevice(ctx, "ann", devices[0].Handle)
+		}
+		return err
+	},
+	"DestroyByPlace": func(ctx context.Context, m *client.Manager, _ *client.Session) error {
+		_, err := m.DestroyByPlace(ctx, "acme", nil)
+		return err
+	},
+}
+
+func TestDisconnectLosesNoChangeAndNoLogout(t *testing.T) {
+	for name, action := range waysToLogOut {
+		for _, after := range []time.Duration{0, slowLoadTime / 2} {
+			t.Run(name+" after "+after.String(), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					request := asAnn(t)
+					must(t, request(cancelledAfter(t.Context(), after), action))
+					must(t, request(t.Context(), func(_ context.Context, _ *client.Manager, s *client.Session) error {
+						user, err := client.Principal(s)
+						if user != "" {
+							t.Errorf("%s is still logged in", user)
+						}
+						return err
+					}))
+				})
+			})
+		}
+	}
+}
+
+func TestDeadlinesAndTheHandlersCancellationStillApply(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		request := asAnn(t)
+		for _, after := range []time.Duration{0, slowLoadTime / 2} {
+			err := request(t.Context(), func(ctx context.Context, m *client.Manager, s *client.Session) error {
+				return waysToLogOut["LogOut"](cancelledAfter(ctx, after), m, s)
+			})
+			if !errors.Is(err, context.Canceled) {
+				t.Errorf("a logout that is cancelled after %v = %v", after, err)
+			}
+		}
+		for _, name := range []string{"a change", "Update"} {
+			ctx, cancel := context.WithTimeout(t.Context(), slowLoadTime/2)
+			if err := request(ctx, waysToLogOut[name]); !errors.Is(err, context.DeadlineExceeded) {
+				t.Errorf("%s beyond the request's deadline = %v", name, err)
+			}
+			cancel()
+		}
+	})
+}
