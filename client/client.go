@@ -12,6 +12,7 @@ import (
 
 	"github.com/sessnode/sessnode/cache"
 	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -23,6 +24,8 @@ import (
 // effect only once. A request ends at the context's deadline or after Config.Timeout, whichever comes first. The client takes the time of
 // day from the nodes, so this machine's clock may be wrong.
 type Client struct {
+	slotPrimaries
+
 	conf     Config
 	endpoint *wire.Endpoint
 	layout   *layout
@@ -49,6 +52,9 @@ type Client struct {
 	closeErr    error
 }
 
+// slotPrimaries lets Client embed the type under a name that is not exported.
+type slotPrimaries = sessions.Primaries
+
 var (
 	_ Store  = (*Client)(nil)
 	_ Locker = (*Client)(nil)
@@ -72,6 +78,7 @@ func newClient(conf Config) (*Client, error) {
 		started: time.Now(), id: binary.LittleEndian.Uint64(id[:]),
 		timeWanted: make(chan struct{}, 1), connChanged: make(chan struct{}, 1), done: make(chan struct{}),
 	}
+	c.slotPrimaries = c.layout.primaries
 	c.peers = newPeers(c, conf.Nodes, conf.ConnsMax)
 	c.stop = background.Go(context.Background(), c.peers.maintainConns) // Close joins it
 	c.stopTime = background.Go(context.Background(), c.followTime)

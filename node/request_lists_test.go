@@ -14,6 +14,7 @@ import (
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -63,6 +64,51 @@ func TestEachNodeIsAskedOnce(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The operations on a user take as long on nine nodes as on three. A node runs them for Java clients, and for its Redis API.
+func TestUserOperationsAskAllNodesAtOnce(t *testing.T) {
+	const roundTrip = 20 * time.Millisecond
+	measure := func(nodes int) map[string]time.Duration {
+		took := map[string]time.Duration{}
+		runCluster(t, nodes, nil, func(c *cluster) {
+			c.wait(30 * time.Second)
+			a := c.dial("10.0.1.1")
+			defer a.Close()
+			c.setRoundTrip(roundTrip)
+			time.Sleep(time.Second)
+			for name, store := range map[string]client.Store{"a wrapped client": &listCounter{Client: a}, "a node": c.nodes[0].node} {
+				for i := range 5 { // The slowest counts, because a node saves round trips for its own slots.
+					login, logout := timeUser(c.t, sessions.User{Store: store, App: "test", Name: fmt.Sprint(name, i)})
+					took["a login through "+name] = max(took["a login through "+name], login)
+					took["a logout through "+name] = max(took["a logout through "+name], logout)
+				}
+			}
+		})
+		return took
+	}
+	onThree := measure(3)
+	for name, onNine := range measure(9) {
+		t.Logf("%s takes %v on three nodes, and %v on nine", name, onThree[name], onNine)
+		if onNine >= onThree[name]+roundTrip {
+			t.Errorf("%s takes longer on more nodes", name)
+		}
+	}
+}
+
+// timeUser returns how long a login with a limit and a logout take for a user without sessions.
+func timeUser(t *testing.T, user sessions.User) (login, logout time.Duration) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	defer cancel()
+	began := time.Now()
+	loginErr := user.LogIn(ctx, sessions.Login{ID: "new", Limit: sessions.Limit{Sessions: 3}}, func(string) error { return nil })
+	login = time.Since(began)
+	_, logoutErr := user.LogOut(ctx, sessions.LogoutOptions{})
+	if err := errors.Join(loginErr, logoutErr); err != nil {
+		t.Fatal(err)
+	}
+	return login, time.Since(began) - login
 }
 
 // The sessions of a tenant share one primary, even after their ids have changed, and one request lists them. Sessions whose

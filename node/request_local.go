@@ -123,6 +123,20 @@ func (n *Node) Locate(_ context.Context, id string) (replica.Location, error) {
 	return loc, nil
 }
 
+// slotPrimaries lets Node embed the type under a name that is not exported.
+type slotPrimaries = sessions.Primaries
+
+// primaries returns the primary of each slot.
+func (n *Node) primaries() []replica.Boot {
+	all := make([]replica.Boot, n.cfg.Slots)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for slot := range all {
+		all[slot] = n.core.Claim(uint32(slot)).Primary
+	}
+	return all
+}
+
 // ownLoad is a request of this process with room for its Load, to allocate both at once.
 type ownLoad struct {
 	replica.Request

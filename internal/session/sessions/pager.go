@@ -14,11 +14,16 @@ import (
 type Pager struct {
 	store lister
 	query replica.List
+	// asking has the requests that collect has in flight. It changes only while there are none.
+	asking []slotRange
 
 	mu       sync.Mutex // mu guards the fields below.
 	answered []bool
 	reach    Reach
 }
+
+// slotRange is a request to the primary of the slot first, which may also answer for its other slots up to last.
+type slotRange struct{ first, last int }
 
 // Page is one reply. It has Counts if the query asks for them and the node keeps them, and IDs otherwise.
 type Page struct {
@@ -81,8 +86,14 @@ func (p *Pager) ask(ctx context.Context, slot, last int, pass func(Page)) error 
 func (p *Pager) accept(slot int, res *replica.Result, isLast bool) Page {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// A cluster that was bootstrapped again may have more slots.
-	isDone := func(slot uint32) bool { return int(slot) >= p.Slots() || p.answered[slot] }
+	isDone := func(other uint32) bool {
+		if int(other) >= p.Slots() { // A cluster that was bootstrapped again may have more slots.
+			return true
+		}
+		// Two requests reach the same node if a primary has changed. Each then answers for its own first slot.
+		hasOwnRequest := int(other) != slot && slices.ContainsFunc(p.asking, func(r slotRange) bool { return r.first == int(other) })
+		return p.answered[other] || hasOwnRequest
+	}
 	page := Page{IDs: res.IDs, Devices: res.Devices}
 	if slices.ContainsFunc(res.Slots, isDone) {
 		page = Page{}
@@ -111,8 +122,8 @@ func (p *Pager) accept(slot int, res *replica.Result, isLast bool) Page {
 	return page
 }
 
-// collect joins the pages of all slots, and stops early once it has more than most ids. It takes one request for each node while the
-// replies are short, and asks in parallel once they show that many more are to come.
+// collect joins the pages of all slots, and stops early once it has more than most ids. It asks all primaries at once, and does so
+// again for the slots that they have left out. Once the replies show that many more are to come, it sends several requests to each node.
 func (p *Pager) collect(ctx context.Context, most int) (all Page, err error) {
 	add := func(page Page) {
 		p.mu.Lock()
@@ -123,16 +134,45 @@ func (p *Pager) collect(ctx context.Context, most int) (all Page, err error) {
 	for slot := range left {
 		left[slot] = slot
 	}
-	for atOnce := 1; len(left) > 0 && len(all.IDs) <= most && err == nil; {
-		atOnce = min(atOnce, len(left))
+	divide := p.byPrimary
+	for len(left) > 0 && len(all.IDs) <= most && err == nil {
+		p.asking = divide(left)
 		asked, found := len(left), len(all.IDs)
-		err = Each(atOnce, func(i int) error { return p.ask(ctx, left[i*asked/atOnce], left[(i+1)*asked/atOnce-1], add) })
+		err = Each(len(p.asking), func(i int) error { return p.ask(ctx, p.asking[i].first, p.asking[i].last, add) })
 		left = slices.DeleteFunc(left, func(slot int) bool { return p.answered[slot] })
-		if asked-len(left) == atOnce || len(all.IDs)-found > atOnce*replica.ListMax/2 {
-			atOnce = eachAtOnce
+		gotOneSlotEach := asked-len(left) == len(p.asking)
+		gotLongReplies := len(all.IDs)-found > len(p.asking)*replica.ListMax/2
+		if gotOneSlotEach || gotLongReplies {
+			divide = evenly
 		}
 	}
 	return all, err
+}
+
+// byPrimary returns a request for each primary of some ascending slots. The slots whose primary is unknown share one.
+func (p *Pager) byPrimary(slots []int) (ranges []slotRange) {
+	primaries := PrimariesOf(p.store)
+	var seen []replica.Boot
+	for _, slot := range slots {
+		var primary replica.Boot
+		if slot < len(primaries) {
+			primary = primaries[slot]
+		}
+		if !slices.Contains(seen, primary) {
+			seen = append(seen, primary)
+			ranges = append(ranges, slotRange{slot, slots[len(slots)-1]})
+		}
+	}
+	return ranges
+}
+
+// evenly divides some ascending slots among as many requests as may run at once.
+func evenly(slots []int) []slotRange {
+	ranges := make([]slotRange, min(len(slots), eachAtOnce))
+	for i := range ranges {
+		ranges[i] = slotRange{slots[i*len(slots)/len(ranges)], slots[(i+1)*len(slots)/len(ranges)-1]}
+	}
+	return ranges
 }
 
 // Records passes on all sessions of the query's slot page by page, as [replica.List.All] describes them. pass returns how many of a page it

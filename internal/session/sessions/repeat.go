@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// settledMin is how many passes in a row must be settled. Slots are listed one after another, so a single listing misses a session
+	// settledMin is how many passes in a row must be settled. Slots are listed at different moments, so a single listing misses a session
 	// that moves from a slot that is listed late to one that was listed early.
 	settledMin = 2
 	passesMax  = 12

@@ -19,6 +19,7 @@ type Store interface {
 
 // lister is what a store must also implement for everything that lists sessions.
 type lister interface {
+	Store
 	Slots(ctx context.Context) (int, error)
 	List(ctx context.Context, l *replica.List) (replica.Result, error)
 }
