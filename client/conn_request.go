@@ -79,7 +79,7 @@ func (c *Client) do(ctx context.Context, call *call, s span) (a peerReply, t att
 	if call.request.List.Waits() {
 		r.attemptTimeout += replica.ListenWaitMax
 	}
-	defer func() { r.end(err) }()
+	defer func() { r.end(a.reply.Result.Status, err) }()
 	for now := s.began; ; now = time.Now() {
 		if !now.Before(s.deadline) {
 			return peerReply{}, r.attemptLog, context.DeadlineExceeded
@@ -236,8 +236,8 @@ func (r *request) releaseTicket() {
 	}
 }
 
-// end leaves the window and counts the request.
-func (r *request) end(err error) {
+// end leaves the window and counts the request. status is that of the final reply, if err is nil.
+func (r *request) end(status replica.Status, err error) {
 	now := r.client.now()
 	if r.ticket != nil {
 		took := time.Duration(0)
@@ -246,8 +246,14 @@ func (r *request) end(err error) {
 		}
 		r.window.leave(r.ticket, now, took)
 	}
-	if !r.call.request.List.Waits() {
-		r.client.counters.ended(now-r.began.Sub(r.client.started), r.attemptLog.sends, err)
+	if r.call.request.List.Waits() {
+		return
+	}
+	r.client.counters.ended(now-r.began.Sub(r.client.started), r.attemptLog.sends, err)
+	if err != nil {
+		r.client.counters.countFailure(r.attemptLog.explain(err, false))
+	} else if status != replica.StatusOK {
+		r.client.counters.countFailure(status)
 	}
 }
 

@@ -62,6 +62,10 @@ type counters struct {
 	unanswered atomic.Uint64
 	counts     [len(latencyBounds) + 1]atomic.Uint64
 	sum        atomic.Int64 // sum is the total latency in nanoseconds.
+
+	// These fields count the requests that have failed.
+	refused     [len(refusalCauses)]atomic.Uint64
+	unavailable atomic.Uint64
 }
 
 // ended counts a request by its latency, number of attempts and error.

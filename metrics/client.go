@@ -16,6 +16,7 @@ var (
 	clientTookDesc     = describe("client_request_duration_seconds", "Duration of requests, including retries and backoff.")
 	clientRetriesDesc  = describe("client_retries_total", "Retries of requests.")
 	clientSilentDesc   = describe("client_unanswered_requests_total", "Requests without a final answer, whose outcome is unknown.")
+	clientFailedDesc   = describe("client_failed_requests_total", "Requests that were refused or not served in time, by cause.", "cause")
 	clientLoadsDesc    = describe("client_cache_loads_total", "Loads of sessions, by what was transferred: nothing (unchanged), the changes, or the whole session.", "result")
 	clientSessionsDesc = describe("client_cache_sessions", "Sessions in the cache.")
 	clientBytesDesc    = describe("client_cache_bytes", "Approximate size of the sessions in the cache.")
@@ -24,7 +25,7 @@ var (
 // Describe implements prometheus.Collector.
 func (c clientCollector) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		clientTookDesc, clientRetriesDesc, clientSilentDesc, clientLoadsDesc, clientSessionsDesc, clientBytesDesc,
+		clientTookDesc, clientRetriesDesc, clientSilentDesc, clientFailedDesc, clientLoadsDesc, clientSessionsDesc, clientBytesDesc,
 	} {
 		to <- d
 	}
@@ -40,6 +41,9 @@ func (c clientCollector) Collect(to chan<- prometheus.Metric) {
 	to <- prometheus.MustNewConstHistogram(clientTookDesc, took.Count, took.Sum.Seconds(), buckets)
 	to <- prometheus.MustNewConstMetric(clientRetriesDesc, prometheus.CounterValue, float64(s.Retries))
 	to <- prometheus.MustNewConstMetric(clientSilentDesc, prometheus.CounterValue, float64(s.Unanswered))
+	for cause, count := range c.client.Failures() {
+		to <- prometheus.MustNewConstMetric(clientFailedDesc, prometheus.CounterValue, float64(count), cause)
+	}
 	to <- prometheus.MustNewConstMetric(clientLoadsDesc, prometheus.CounterValue, float64(s.CacheHits), "unchanged")
 	to <- prometheus.MustNewConstMetric(clientLoadsDesc, prometheus.CounterValue, float64(s.CacheUpdates), "changed")
 	to <- prometheus.MustNewConstMetric(clientLoadsDesc, prometheus.CounterValue, float64(s.CacheMisses), "whole")

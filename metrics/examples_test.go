@@ -161,7 +161,7 @@ func hasHeading(page, anchor string) bool {
 
 // The label values in the rules and the dashboard exist.
 func TestLabelsInExamples(t *testing.T) {
-	scraped := scrape(t, startNode(t)) + scrapeRedis(t)
+	scraped := scrape(t, startNode(t)) + scrapeRedis(t) + scrapeProxy(t)
 	for _, file := range []string{"alerts.yml", "dashboard.json"} {
 		for _, m := range regexp.MustCompile(`(sessnode_\w+)\{(\w+)(?:=|=~|!=|!~)\\?"([a-z_|]+)\\?"`).FindAllStringSubmatch(readExample(t, prometheusDir+file), -1) {
 			for _, v := range strings.Split(m[3], "|") {

@@ -124,6 +124,7 @@ func clientCounts(t *testing.T, c *client.Client) {
 	for name, want := range map[string]float64{
 		"sessnode_client_request_duration_seconds": 8, "sessnode_client_retries_total": 0, "sessnode_client_cache_loads_total whole": 1,
 		"sessnode_client_cache_loads_total unchanged": 2, "sessnode_client_unanswered_requests_total": 0,
+		"sessnode_client_failed_requests_total unavailable": 0,
 	} {
 		if v, ok := got[name]; !ok || v != want {
 			t.Errorf("%s is %v, want %v", name, v, want)

@@ -136,13 +136,16 @@ groups:
           remedy: check its /readyz and its log, then its node setting, its key and the firewall
           runbook: docs/operations/runbooks.md#a-proxy-is-not-ready
       - alert: SessnodeClientRequestsFail
-        # The Go client, which a proxy uses too. The threshold allows for requests that were cancelled because a visitor left.
-        expr: rate(sessnode_client_unanswered_requests_total[5m]) / rate(sessnode_client_request_duration_seconds_count[5m]) > 0.01
+        # The Go client, which a proxy uses too. Any visitor can send a value that is too large, so that wakes nobody.
+        # Clients before v0.9 count only the requests without an answer.
+        expr: (sum without (cause) (rate(sessnode_client_failed_requests_total{cause!="too_large"}[5m]))
+          or rate(sessnode_client_unanswered_requests_total[5m]))
+          / rate(sessnode_client_request_duration_seconds_count[5m]) > 0.01
         for: 10m
         labels: {severity: page}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the requests of {{ $labels.instance }} get no answer from the cluster"
-          remedy: read the application's log; check its key, its clock and the firewall
+          summary: "{{ $value | humanizePercentage }} of the requests of {{ $labels.instance }} fail"
+          remedy: look at the label cause of sessnode_client_failed_requests_total, and read the application's log
           runbook: docs/operations/runbooks.md#a-client-gets-errors
       - alert: SessnodeJavaRequestsFail
         # These are the Spring Boot starter's metrics, as Micrometer names them for Prometheus.

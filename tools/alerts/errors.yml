@@ -17,7 +17,23 @@ tests:
           - {labels: '{alertname="SessnodeProxyNotReady",instance="a"}', value: 1}
           - {labels: '{alertname="SessnodeProxyNotReady",instance="c"}', value: 1}
 
-  - name: requests of a Go client get no answer
+  - name: a quota refuses the requests of one Go client, and those of another are only cancelled or too large
+    interval: 1m
+    input_series:
+      - {series: 'sessnode_client_failed_requests_total{instance="a",cause="over_capacity"}', values: 0+90x20}
+      - {series: 'sessnode_client_unanswered_requests_total{instance="a"}', values: 0x20}
+      - {series: 'sessnode_client_request_duration_seconds_count{instance="a"}', values: 0+100x20}
+      - {series: 'sessnode_client_failed_requests_total{instance="b",cause="over_capacity"}', values: 0x20}
+      - {series: 'sessnode_client_failed_requests_total{instance="b",cause="too_large"}', values: 0+5x20}
+      - {series: 'sessnode_client_unanswered_requests_total{instance="b"}', values: 0+5x20}
+      - {series: 'sessnode_client_request_duration_seconds_count{instance="b"}', values: 0+100x20}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: group without (alertstate, severity) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="SessnodeClientRequestsFail",instance="a"}', value: 1}
+
+  - name: requests of a Go client of v0.8 get no answer
     interval: 1m
     input_series:
       - {series: 'sessnode_client_unanswered_requests_total{instance="a"}', values: 0+5x20}

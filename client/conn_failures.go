@@ -1,0 +1,58 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Failures returns the numbers of requests that have failed since Dial, by their cause:
+//   - "over_capacity": a node's memory or the application's quota is used up.
+//   - "overloaded": a node or this client has too many requests.
+//   - "not_enough_copies", "too_late", "too_large", "bad_request" and "forbidden": a node has refused with that error.
+//   - "unavailable": no node has served the request in time.
+//
+// A request that is cancelled has not failed. Neither has one whose answer describes the session, such as [ErrNotFound] or [ErrLocked].
+func (c *Client) Failures() map[string]uint64 {
+	all := map[string]uint64{"unavailable": c.counters.unavailable.Load()}
+	for i, cause := range refusalCauses {
+		all[cause.name] = c.counters.refused[i].Load()
+	}
+	return all
+}
+
+// refusalCauses have the names that the metrics of the nodes use.
+var refusalCauses = [...]struct {
+	name   string
+	status replica.Status
+}{
+	{"over_capacity", replica.StatusOverCapacity},
+	{"overloaded", replica.StatusOverloaded},
+	{"not_enough_copies", replica.StatusNotEnoughCopies},
+	{"too_late", replica.StatusTooLate},
+	{"too_large", replica.StatusTooLarge},
+	{"bad_request", replica.StatusBadRequest},
+	{"forbidden", replica.StatusForbidden},
+}
+
+// noFailures are the errors with which requests end while nothing is wrong.
+var noFailures = []error{
+	replica.ErrNotFound, replica.ErrDestroyed, replica.ErrExists, replica.ErrChanged, replica.ErrLocked, replica.ErrLockLost,
+	context.Canceled, ErrClosed,
+}
+
+// countFailure counts the error of a request, if it is a failure.
+func (t *counters) countFailure(err error) {
+	if slices.ContainsFunc(noFailures, func(kind error) bool { return errors.Is(err, kind) }) {
+		return
+	}
+	for i, cause := range refusalCauses {
+		if errors.Is(err, cause.status) {
+			t.refused[i].Add(1)
+			return
+		}
+	}
+	t.unavailable.Add(1)
+}
