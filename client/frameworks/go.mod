@@ -12,6 +12,7 @@ require (
 	github.com/labstack/echo/v4 v4.16.6
 	github.com/sessnode/sessnode v0.0.0
 	github.com/sessnode/sessnode/client/gorillastore v0.0.0
+	golang.org/x/oauth2 v0.38.0
 )
 
 require (

@@ -160,8 +160,8 @@ func (f *format) keepsKeys(t reflect.Type) bool {
 func isIgnored(f reflect.StructField) bool { return f.Name == "_" || f.Tag.Get("json") == "-" }
 
 const (
-	whyUnexported = `it is not exported; export it, or tag it json:"-" if it need not be kept`
-	whyFunc       = `it is a function or channel; tag it json:"-" if it need not be kept`
+	whyUnexported = `it is not exported; store a copy with only the exported fields or, in a type of your own, export it or tag it json:"-"`
+	whyFunc       = `it is a function or channel; store a copy in which it is nil or, in a type of your own, tag it json:"-"`
 	whyHidden     = "another field has the same name in JSON; rename it with a json tag"
 	whyPointer    = "it is an embedded pointer to a struct that is not exported, which cannot be decoded"
 )
