@@ -38,7 +38,7 @@ func encode(key, value any) ([]byte, error) {
 
 func decode(data []byte) (entry, error) {
 	var e entry
-	err := gob.NewDecoder(bytes.NewReader(data)).Decode(&e)
+	err := decodeEntry(data, &e)
 	if err == nil && e.Key != nil && !reflect.ValueOf(e.Key).Comparable() {
 		err = fmt.Errorf("a %T cannot be a map key", e.Key)
 	}
