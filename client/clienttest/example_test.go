@@ -17,9 +17,11 @@ func Example() {
 		s := client.FromContext(r.Context())
 		n, err := client.Get[int](s, "items")
 		if err != nil {
-			return // the error hook answers
+			http.Error(w, "Please try again.", http.StatusInternalServerError)
+			return
 		}
 		if err := client.Set(s, "items", n+1); err != nil {
+			http.Error(w, "Please try again.", http.StatusInternalServerError)
 			return
 		}
 		fmt.Fprintf(w, "%d items", n+1)

@@ -107,7 +107,8 @@ func visit(w http.ResponseWriter, r *http.Request) {
 	s := client.FromContext(r.Context())
 	user, err := client.Get[string](s, "user")
 	if err != nil {
-		return // the middleware responds with the error
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
+		return
 	}
 	if user == "" {
 		http.Error(w, "log in first", http.StatusUnauthorized)

@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
+	"os"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -18,7 +20,9 @@ import (
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"go.uber.org/goleak"
 
+	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -101,6 +105,75 @@ func TestStopUnderLoadFailsNoRequest(t *testing.T) {
 		t.Errorf("serve = %v", err)
 	}
 	ended.Wait()
+}
+
+// The two servers of the package comment keep their sessions when each restarts in turn.
+func TestPrintedCommandsSurviveARollingRestart(t *testing.T) {
+	testenv.Slow(t)
+	confs := printedConfigs(t)
+	var urls [2]string
+	var stops [2]func()
+	start := func(i int) {
+		listener := listen(t)
+		urls[i] = "http://" + listener.Addr().String()
+		stops[i] = background.Go(t.Context(), func(ctx context.Context) {
+			if err := serve(ctx, listener, confs[i], http.HandlerFunc(visit)); err != nil {
+				t.Errorf("serve = %v", err)
+			}
+		})
+		t.Cleanup(stops[i])
+	}
+	browser := newBrowser()
+	visitWhenReady := func(i, visits int) {
+		awaitReady(t, urls[i])
+		if err := get(browser, urls[i], visits); err != nil {
+			t.Fatal(err)
+		}
+	}
+	start(0)
+	start(1)
+	visitWhenReady(1, 1)
+	for i := range confs {
+		stops[i]()
+		start(i)
+		visitWhenReady(i, 2+i)
+	}
+}
+
+// printedConfigs returns the nodes of the two commands in the package comment, on free ports.
+func printedConfigs(t *testing.T) (confs []node.Config) {
+	t.Helper()
+	source, readErr := os.ReadFile("main.go")
+	free, err := child.FreeAddrs(2)
+	if err := errors.Join(readErr, err); err != nil {
+		t.Fatal(err)
+	}
+	text := strings.NewReplacer("127.0.0.1:7946", free[0], "127.0.0.1:7947", free[1]).Replace(string(source))
+	for _, flags := range regexp.MustCompile(` -node (\S+)(?: -join (\S+))?`).FindAllStringSubmatch(text, -1) {
+		conf := config()
+		conf.Listen = flags[1]
+		conf.Join = strings.Fields(strings.ReplaceAll(flags[2], ",", " "))
+		confs = append(confs, conf)
+	}
+	if len(confs) != 2 {
+		t.Fatalf("the comment has %d commands with -node, want 2", len(confs))
+	}
+	return confs
+}
+
+func awaitReady(t *testing.T, url string) {
+	t.Helper()
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+		resp, err := newBrowser().Get(url + "/readyz")
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+		if resp.StatusCode == http.StatusOK {
+			return
+		}
+	}
+	t.Fatalf("%s is not ready", url)
 }
 
 func TestClosedNodeAnswers503(t *testing.T) {

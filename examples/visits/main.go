@@ -23,7 +23,8 @@ func count(w http.ResponseWriter, r *http.Request) {
 	s := client.FromContext(r.Context())
 	n, err := client.Get[int](s, "visits")
 	if err != nil || client.Set(s, "visits", n+1) != nil {
-		return // The middleware answers, with status 503 if no node can be reached.
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
+		return
 	}
 	fmt.Fprintf(w, "visit %d\n", n+1) // The response leaves when the backups have the new count.
 }

@@ -64,22 +64,26 @@ func login(w http.ResponseWriter, r *http.Request) {
 	}
 	s := client.FromContext(r.Context())
 	if s.RenewID() != nil || client.SetPrincipal(s, name) != nil {
-		return // the middleware answers
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
+		return
 	}
 	http.Redirect(w, r, "/", http.StatusSeeOther)
 }
 
 func logout(w http.ResponseWriter, r *http.Request) {
-	if client.FromContext(r.Context()).Destroy() == nil {
-		http.Redirect(w, r, "/", http.StatusSeeOther)
+	if client.FromContext(r.Context()).Destroy() != nil {
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
+		return
 	}
+	http.Redirect(w, r, "/", http.StatusSeeOther)
 }
 
 func socket(w http.ResponseWriter, r *http.Request) {
 	s := client.FromContext(r.Context())
 	user, err := client.Principal(s)
 	if err != nil {
-		return // the middleware answers
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
+		return
 	}
 	if user == "" {
 		http.Error(w, "Log in first.", http.StatusUnauthorized)

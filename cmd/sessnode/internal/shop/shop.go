@@ -67,7 +67,8 @@ func (s *Shop) Handler() http.Handler {
 func (s *Shop) show(w http.ResponseWriter, r *http.Request) {
 	c, err := client.Get[cart](client.FromContext(r.Context()), "cart")
 	if err != nil {
-		return // the middleware responds with the error
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
+		return
 	}
 	s.answerCart(w, r, c)
 }
@@ -87,6 +88,7 @@ func (s *Shop) change(w http.ResponseWriter, r *http.Request, by int) {
 	session := client.FromContext(r.Context())
 	c, err := client.Get[cart](session, "cart")
 	if err != nil {
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
 		return
 	}
 	if c == nil {
@@ -97,6 +99,7 @@ func (s *Shop) change(w http.ResponseWriter, r *http.Request, by int) {
 		delete(c, item)
 	}
 	if err := client.Set(session, "cart", c); err != nil {
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
 		return
 	}
 	s.answerCart(w, r, c) // sent only once the new cart is on two nodes
@@ -108,9 +111,11 @@ func (s *Shop) visit(w http.ResponseWriter, r *http.Request) {
 	session := client.FromContext(r.Context())
 	n, err := client.Get[int](session, "visits")
 	if err != nil {
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
 		return
 	}
 	if err := client.Set(session, "visits", n+1); err != nil {
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
 		return
 	}
 	s.show(w, r)
@@ -127,6 +132,7 @@ type CartResponse struct {
 func (s *Shop) answerCart(w http.ResponseWriter, r *http.Request, c cart) {
 	visits, err := client.Get[int](client.FromContext(r.Context()), "visits")
 	if err != nil {
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
 		return
 	}
 	WriteJSON(w, CartResponse{Server: s.name, Items: c, Pieces: c.pieces(), Visits: visits})
