@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime/debug"
 	"strings"
 )
 
@@ -13,6 +14,21 @@ import (
 func (p Plan) AppVersions(ctx context.Context) []string {
 	django := []string{"/usr/bin/python3", "-c", "import django; print('Django', django.__version__)"}
 	return append(p.PHPVersions(ctx), firstLines(ctx, nodeVersion, django)...)
+}
+
+// GoVersions returns the versions of the session libraries with which Wrap is compared.
+func (Plan) GoVersions(context.Context) (list []string) {
+	titles := map[string]string{"github.com/alexedwards/scs/v2": "scs", "github.com/boj/redistore": "redistore"}
+	build, ok := debug.ReadBuildInfo()
+	if !ok {
+		return nil
+	}
+	for _, module := range build.Deps {
+		if title := titles[module.Path]; title != "" {
+			list = append(list, title+" "+strings.TrimPrefix(module.Version, "v"))
+		}
+	}
+	return list
 }
 
 // PHPVersions returns the versions of PHP and phpredis.

@@ -2,10 +2,9 @@ package report
 
 // The workloads in which the Go client is compared with Redis.
 const (
-	ClientBusy   = "client-busy"
-	ClientAlone  = "client-alone"
-	ClientQuiet  = "client-quiet"
-	ClientLogins = "client-logins"
+	ClientBusy  = "client-busy"
+	ClientAlone = "client-alone"
+	ClientQuiet = "client-quiet"
 )
 
 // ClientQuietRate is the load of ClientQuiet in requests per second.

@@ -19,11 +19,17 @@ const OurManager = "tomcat-sessnode"
 // DeltaManager is the mode of Tomcat's all-to-all replication.
 const DeltaManager = "tomcat-delta"
 
+// BackupManager is the mode in which Tomcat replicates each session to one other server.
+const BackupManager = "tomcat-backup"
+
 // The comparison with all-to-all replication has these managers and numbers of servers.
 var (
-	AllToAllManagers = []string{DeltaManager, OurManager}
-	AllToAllCounts   = []int{2, 4, 8}
+	AllToAllManagers = []string{DeltaManager, BackupManager, OurManager}
+	AllToAllCounts   = []int{2, 8}
 )
 
 // AllToAll returns the name of a workload of that comparison.
 func AllToAll(count int, sticky bool) string { return "all-to-all-" + Tomcats(count, sticky) }
+
+// AllowsRouting reports whether a manager is made for a kind of routing. BackupManager needs sticky routing.
+func AllowsRouting(manager string, sticky bool) bool { return sticky || manager != BackupManager }

@@ -29,8 +29,8 @@ func allToAllLabels() (labels []report.Label) {
 	return labels
 }
 
-// allToAll measures how the costs of DeltaManager and SessnodeManager grow with the number of servers. They run one after the other,
-// because the kernel would count the heartbeats of one as the traffic of both.
+// allToAll measures how the costs of the session managers grow with the number of servers. They run one after the other,
+// because the kernel would count the heartbeats of one as the traffic of all.
 func (p Plan) allToAll(ctx context.Context, keep Keep) error {
 	for _, count := range slices.Backward(report.AllToAllCounts) { // A machine that is too small fails early.
 		if !p.wants(report.AllToAll(count, true)) && !p.wants(report.AllToAll(count, false)) {
@@ -49,7 +49,7 @@ func (p Plan) allToAll(ctx context.Context, keep Keep) error {
 	return nil
 }
 
-// allToAllOn measures one manager with both routings. For sessnode, a server consists of a Tomcat and a node.
+// allToAllOn measures one manager with each routing that it allows. For sessnode, a server consists of a Tomcat and a node.
 func (p Plan) allToAllOn(ctx context.Context, product stand.Product, count int, keep Keep) error {
 	product.Generators = 0 // Each cell has its own.
 	all, end, err := p.begin(ctx, product, stand.Options{Tomcats: count, Nodes: count, Crowded: true})
@@ -59,6 +59,9 @@ func (p Plan) allToAllOn(ctx context.Context, product stand.Product, count int, 
 	}
 	var cells []cell
 	for _, sticky := range []bool{true, false} {
+		if !report.AllowsRouting(product.Name, sticky) {
+			continue
+		}
 		c := cell{product: product.Name, workload: report.AllToAll(count, sticky), sticky: sticky}
 		end, err := c.open(ctx, all, p.Sessions)
 		defer end()

@@ -13,16 +13,14 @@ import (
 // clientLoad is a workload of Plan.client.
 type clientLoad struct {
 	report.Label
-	kind    load.Kind
 	callers int
 	rate    float64 // rate is zero if each caller sends its next request as soon as it has an answer.
 }
 
 var clientLoads = []clientLoad{
-	{report.Label{Name: report.ClientBusy, Text: "the site workload"}, load.KindSite, siteCallers, 0},
-	{report.Label{Name: report.ClientAlone, Text: "the same with one caller"}, load.KindSite, 1, 0},
-	{report.Label{Name: report.ClientQuiet, Text: "the same at a low rate"}, load.KindSite, siteCallers, report.ClientQuietRate},
-	{report.Label{Name: report.ClientLogins, Text: "create a session, renew its id, destroy it"}, load.KindLogin, siteCallers, 0},
+	{report.Label{Name: report.ClientBusy, Text: "the site workload"}, siteCallers, 0},
+	{report.Label{Name: report.ClientAlone, Text: "the same with one caller"}, 1, 0},
+	{report.Label{Name: report.ClientQuiet, Text: "the same at a low rate"}, siteCallers, report.ClientQuietRate},
 }
 
 // clientModes gives Redis GETEX, so that it too needs only one round trip to read a session and keep it alive.
@@ -61,7 +59,7 @@ func (p Plan) client(ctx context.Context, keep Keep) error {
 		p.Say("%s", l.Name)
 		for turn := range p.Rounds * len(modes) {
 			m, s := modes[turn%len(modes)], sites[turn%len(modes)]
-			job := load.Job{Kind: l.kind, Rate: l.rate / float64(len(s.generators.lines))}
+			job := load.Job{Kind: load.KindSite, Rate: l.rate / float64(len(s.generators.lines))}
 			f, err := s.siteJob(ctx, job, l.callers, p.Span)
 			if err != nil {
 				return fmt.Errorf("%s: %w", m.Name, err)

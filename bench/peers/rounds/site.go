@@ -213,7 +213,6 @@ func (s *site) siteJob(ctx context.Context, job load.Job, callers int, span time
 		s.plan.Say("  ! %s", fault)
 	}
 	f := figures(counts, used)
-	f[report.ServerCPU] = used.servers * 1e6 / max(1, float64(counts.Requests))
 	delete(f, report.Allocs)
 	if f[report.Wrong] > 0 {
 		err = errors.Join(err, fmt.Errorf("%w to %.0f requests", load.ErrWrong, f[report.Wrong]))

@@ -39,14 +39,24 @@ func drawPageTimes(s *sheet) {
 		}
 	}
 	chart := report.Bars{Title: "The median time of a page; shorter is better", Workload: PageTimes, Figure: report.P50, Format: format.Duration}
-	s.draw(pageTimesChart, "The median time of a page for each application in the table below", medians, chart, bars)
+	s.draw(pageTimesChart, "The median time of each application's page", medians, chart, bars)
+}
+
+func goPages(s *sheet) {
+	s.head("Library", "Read (ms)", "Write (ms)", "Login (ms)", "Logout (ms)", "Pages/s")
+	for _, setup := range pages.GoSetups() {
+		cells := []string{setup.Text}
+		for _, figure := range []string{report.ReadP50, report.WriteP50, report.LoginP50, report.LogoutP50} {
+			cells = append(cells, format.Tenths(s.compared(setup.Name, pages.GoTimes, figure)/1000))
+		}
+		s.row(append(cells, format.Whole(s.compared(setup.Name, pages.GoRate, report.Rate)))...)
+	}
 }
 
 func parallelRequests(s *sheet) {
 	locked := s.compared(pages.Redis, pages.Parallel, report.P50)
 	merged := s.compared(pages.Sessnode, pages.Parallel, report.P50)
-	s.head("", "Redis with the lock", "sessnode with merging", "The lock relative to merging")
-	s.row("Time until the last request has ended", format.Duration(locked), format.Duration(merged), times(locked/merged))
+	fmt.Fprintf(&s.text, "All have ended after %s on Redis, and after %s on sessnode.\n", format.Duration(locked), format.Duration(merged))
 }
 
 func pageRates(s *sheet) {
@@ -84,6 +94,6 @@ func (s *sheet) roundTrips(workloads []string) {
 		}
 		return format.Duration(micros)
 	}
-	fmt.Fprintf(&s.text, "\nUnder these loads, the median round trip was at most %s to Redis and %s to the nodes.\n",
+	fmt.Fprintf(&s.text, "\nThe median round trip was at most %s to Redis and %s to the nodes.\n",
 		longest(pages.Redis), longest(pages.Sessnode))
 }

@@ -80,6 +80,9 @@ func TestWriteKeepsASectionWithoutUsableResults(t *testing.T) {
 func TestAllToAllShowsEachManagersOwnFigures(t *testing.T) {
 	var s sheet
 	for _, count := range report.AllToAllCounts {
+		s.Comparison.Add(report.BackupManager, report.AllToAll(count, true), report.Figures{
+			report.ChangeBytes: 800, report.TomcatShare: 26, report.ServerCPU: 200, report.Lost: 0, report.Behind: 0,
+		})
 		for sticky, lost := range map[bool]float64{true: 7, false: 0} {
 			s.Comparison.Add(report.DeltaManager, report.AllToAll(count, sticky), report.Figures{
 				report.ChangeBytes: 1000 * float64(count), report.TomcatShare: 100, report.ServerCPU: 300, report.Lost: lost, report.Behind: 0,
@@ -90,15 +93,33 @@ func TestAllToAllShowsEachManagersOwnFigures(t *testing.T) {
 		}
 	}
 	allToAll(&s)
+	if len(s.missing) > 0 {
+		t.Errorf("the table needs %q", s.missing)
+	}
 	for _, want := range []string{
+		"| `BackupManager`, sticky | 8 | 800 | 26 % | 200 µs | 0 |",
 		"| `DeltaManager`, sticky | 8 | 8,000 | 100 % | 300 µs | 7 |",
 		"| `DeltaManager`, random | 2 | 2,000 | 100 % | 300 µs | 0 |",
-		"| `SessnodeManager`, sticky | 4 | 900 | 25 % (13 %) | 400 µs | 0 |",
+		"| `SessnodeManager`, sticky | 2 | 900 | 25 % (13 %) | 400 µs | 0 |",
 		"| `SessnodeManager`, random (overloaded) | 8 |",
 	} {
 		if got := s.text.String(); !strings.Contains(got, want) {
 			t.Errorf("the table lacks %q:\n%s", want, got)
 		}
+	}
+}
+
+func TestGoPagesShowEachKindOfPage(t *testing.T) {
+	var s sheet
+	for i, setup := range pages.GoSetups() {
+		s.Comparison.Add(setup.Name, pages.GoTimes, report.Figures{
+			report.ReadP50: 1100, report.WriteP50: 2200, report.LoginP50: 3300, report.LogoutP50: 4400, report.Rate: 1,
+		})
+		s.Comparison.Add(setup.Name, pages.GoRate, report.Figures{report.Rate: float64(5000 + i)})
+	}
+	goPages(&s)
+	if got, want := s.text.String(), "| scs on Redis | 1.1 | 2.2 | 3.3 | 4.4 | 5,002 |"; !strings.Contains(got, want) {
+		t.Errorf("the table lacks %q:\n%s", want, got)
 	}
 }
 
@@ -135,9 +156,9 @@ func pageTimesPart() Part {
 // nodesPart returns results in which each cluster has the given rate, one failure, and 100 µs of CPU time for each node.
 func nodesPart(rate float64) Part {
 	p := Part{Commit: "abc", Machine: "2 cores"}
-	p.Comparison.Add(redis.Name, report.Nodes(report.RedisServers), report.Figures{report.Rate: 1, report.CPU: 1, report.Bytes: 1, report.IdleCPU: 1})
+	p.Comparison.Add(redis.Name, report.Nodes(report.RedisServers), report.Figures{report.Rate: 1, report.ServerCPU: 1, report.Bytes: 1, report.IdleCPU: 1})
 	for _, count := range report.NodeCounts {
-		f := report.Figures{report.Rate: rate, report.CPU: 100 * float64(count), report.Bytes: 1, report.IdleCPU: 1.5, report.Failed: 1}
+		f := report.Figures{report.Rate: rate, report.ServerCPU: 100 * float64(count), report.Bytes: 1, report.IdleCPU: 1.5, report.Failed: 1}
 		p.Comparison.Add(goClient.Name, report.Nodes(count), f)
 	}
 	return p

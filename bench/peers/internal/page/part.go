@@ -18,6 +18,7 @@ import (
 const (
 	AllToAll  = "all-to-all"
 	Client    = "go-client"
+	GoPages   = "go-pages"
 	Illness   = "illness"
 	PageTimes = "page-times"
 	Parallel  = "parallel"
@@ -63,7 +64,7 @@ func readPart(dir, name string) (p Part, err error) {
 
 // shownVersion matches the versions that the page names, without the details of their builds.
 var shownVersion = regexp.MustCompile(
-	`^(go|Apache Tomcat/|Redis server v=|(openjdk|Node\.js|PHP|phpredis|Django|ioredis|Lettuce|Spring Session) )\d[\d.]*`)
+	`^(go|Apache Tomcat/|Redis server v=|(openjdk|Node\.js|PHP|phpredis|Django|ioredis|Lettuce|Spring Session|scs|redistore) )\d[\d.]*`)
 
 // origin returns the paragraph that says where the part's figures come from.
 func (p Part) origin() string {
@@ -75,10 +76,12 @@ func (p Part) origin() string {
 		}
 	}
 	slices.Sort(versions)
-	lines := []string{fmt.Sprintf("These figures are from commit %s (%s).", p.Commit, p.Machine)}
+	machine := strings.NewReplacer("(R)", "", " Processor @", "").Replace(p.Machine)
+	text := fmt.Sprintf("These figures are from commit %s (%s)", p.Commit, machine)
 	if len(versions) > 0 {
-		lines = append(lines, "The run used "+strings.Join(slices.Compact(versions), ", ")+".")
+		text += ",\nwith " + strings.Join(slices.Compact(versions), ", ")
 	}
+	lines := []string{text + "."}
 	if p.Method != "" {
 		lines = append(lines, p.Method)
 	}

@@ -13,7 +13,7 @@ type table struct {
 
 var tables = []table{
 	{PageTimes, pageTimes}, {Parallel, parallelRequests}, {Pages, pageRates}, {Shared, sharedConnection},
-	{Nodes, nodes}, {Failover, failover}, {AllToAll, allToAll}, {Client, client}, {Illness, illness},
+	{Nodes, nodes}, {Failover, failover}, {AllToAll, allToAll}, {Client, client}, {Illness, illness}, {GoPages, goPages},
 }
 
 // The setups, with their names on the page.
@@ -39,12 +39,16 @@ const behindPercentMax = 10
 
 func allToAll(s *sheet) {
 	delta := report.Label{Name: report.DeltaManager, Text: "`DeltaManager`"}
+	backup := report.Label{Name: report.BackupManager, Text: "`BackupManager`"}
 	ours := report.Label{Name: report.OurManager, Text: "`SessnodeManager`"}
 	s.head("Manager and routing", "Servers", "Network bytes per change", "Sessions on the fullest server", "CPU time per request",
 		"Acknowledged writes lost")
 	for _, routing := range []string{"sticky", "random"} {
 		for _, count := range report.AllToAllCounts {
-			for _, manager := range []report.Label{delta, ours} {
+			for _, manager := range []report.Label{delta, backup, ours} {
+				if !report.AllowsRouting(manager.Name, routing == "sticky") {
+					continue
+				}
 				get := func(figure string) float64 {
 					return s.compared(manager.Name, report.AllToAll(count, routing == "sticky"), figure)
 				}
@@ -62,6 +66,7 @@ func allToAll(s *sheet) {
 		}
 	}
 	s.comparisonErrors(delta)
+	s.comparisonErrors(backup)
 	s.comparisonErrors(ours)
 }
 
@@ -78,7 +83,6 @@ func client(s *sheet) {
 	quiet := " at " + format.Whole(report.ClientQuietRate) + " requests/s"
 	row("Requests/s, 64 callers", report.ClientBusy, report.Rate, format.Whole)
 	row("Requests/s, one caller", report.ClientAlone, report.Rate, format.Whole)
-	row("Logins/s, 64 callers", report.ClientLogins, report.Rate, format.Whole)
 	row("Median latency"+quiet, report.ClientQuiet, report.P50, format.Duration)
 	row("p99 latency"+quiet, report.ClientQuiet, report.P99, format.Duration)
 	row("The store's CPU time per request"+quiet, report.ClientQuiet, report.ServerCPU, format.Duration)
@@ -88,10 +92,10 @@ func client(s *sheet) {
 }
 
 func nodes(s *sheet) {
-	s.head("Servers", "Requests/s", "CPU time per request", "Network bytes per request", "An idle server's share of a core")
+	s.head("Servers", "Requests/s", "The servers' CPU time per request", "Network bytes per request", "An idle server's share of a core")
 	row := func(text string, setup report.Label, count int) {
 		get := func(figure string) float64 { return s.compared(setup.Name, report.Nodes(count), figure) }
-		s.row(text, format.Whole(get(report.Rate)), format.Duration(get(report.CPU)), format.Whole(get(report.Bytes)),
+		s.row(text, format.Whole(get(report.Rate)), format.Duration(get(report.ServerCPU)), format.Whole(get(report.Bytes)),
 			format.Tenths(get(report.IdleCPU))+" %")
 	}
 	row(waitingRedis.Text, waitingRedis, report.RedisServers)
