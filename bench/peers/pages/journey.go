@@ -12,16 +12,20 @@ import (
 	"github.com/sessnode/sessnode/bench/peers/report"
 )
 
-// journey lists the pages of one visitor, each with the figure of its median time.
+// journey lists the pages of one visitor, each with the figure of its median time. A load that follows its session's commit at
+// once waits for the backup's acknowledgement. People click later than that, so a read stands between a write and each published page.
 var journey = []struct {
 	figure string
 	send   func(*shop, context.Context, *visitor) error
 }{
 	{"first_visits_p50_us", (*shop).add},
+	{"reads_after_first_visit_p50_us", (*shop).read},
 	{report.LoginP50, (*shop).logInAsNewUser},
 	{"reads_after_login_p50_us", (*shop).read}, // Under Wrap, this page also ends the id from before the login.
+	{"second_reads_after_login_p50_us", (*shop).read},
 	{report.ReadP50, (*shop).read},
 	{report.WriteP50, (*shop).add},
+	{"reads_after_write_p50_us", (*shop).read},
 	{report.LogoutP50, (*shop).logOut},
 	{"reads_after_logout_p50_us", (*shop).read}, // The visitor keeps the cookie, so this page verifies the logout.
 }
