@@ -38,6 +38,7 @@
 //	snapshot_*  copying a slot to a learner
 //	heal_*      merging after a network partition, conflicts, anti-entropy
 //	lock*       session locks
+//	event_*     session events: producing, merging and consuming them in groups
 //	feed*       notices of ends and messages, for listeners
 //	expiry*     timeouts, the slack for accesses, and tombstones
 //	memory*     accounting, quotas, and reclaiming memory

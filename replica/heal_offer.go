@@ -28,14 +28,17 @@ type offering struct {
 	unanswered   bool
 	sentLast     bool // sentLast means that the last chunk was sent.
 	refused      bool
+	merged       bool          // merged means that the offer is complete, and the node has kept its copy.
+	timeouts     int           // timeouts counts how often the offer has started over for lack of an answer, up to offerDoublingsMax.
 	sentAt       time.Duration // sentAt is the Instant.Mono of the last chunk.
 }
 
 // How long a chunk may go unanswered before the offer starts over. The shorter time holds after the first chunk, for
-// which clients may be waiting, and after a refusal.
+// which clients may be waiting, and after a refusal. Both double after a timeout, because the chunk may only have been queued.
 const (
-	offerRetryAfter = 2 * time.Second
-	offerRetrySoon  = 250 * time.Millisecond
+	offerRetryAfter   = 2 * time.Second
+	offerRetrySoon    = 250 * time.Millisecond
+	offerDoublingsMax = 2
 )
 
 // itemsPerChunk bounds the sessions that one chunk lists.
@@ -43,7 +46,23 @@ const itemsPerChunk = 512
 
 // Offers reports whether the node has sessions to reconcile with the current primary: it is a stale replica, or a backup that
 // differs.
-func (s *Slot) Offers() bool { return s.role == Holder || s.role == Backup && s.offering.diverged }
+func (s *Slot) Offers() bool {
+	return s.role == Holder && !s.offering.merged || s.role == Backup && s.offering.diverged
+}
+
+// IsMerged reports whether the node is a stale replica that has nothing left to offer, and keeps its copy because the primary has the only
+// other one. Say that A loses many packets, and evicts its healthy backup B by mistake. If B dropped its copy and A then failed, the slot
+// would restart empty. This way it continues from B's copy, which is reported as outdated.
+func (s *Slot) IsMerged() bool { return s.role == Holder && s.offering.merged }
+
+// endMerge drops a stale copy that the primary has merged, unless it is the slot's second copy.
+func (s *Slot) endMerge() {
+	if s.cfg.KeepsMergedCopies && len(s.claim.Backups) == 0 {
+		s.offering.merged = true
+	} else {
+		s.Drop()
+	}
+}
 
 // isSuperseded reports whether the node is a stale replica whose acknowledged commits are all on the current replicas. Its
 // other commits must not be merged: their clients were told to retry, and the retries may have been refused.
@@ -57,10 +76,14 @@ func (s *Slot) Told() bool { return !s.Offers() || s.offering.announced }
 // Offering reports whether a chunk is unanswered and has not timed out.
 func (s *Slot) Offering(now Instant) bool {
 	o := &s.offering
-	if o.nextChunk == 1 || o.refused {
-		return o.unanswered && now.Mono-o.sentAt < offerRetrySoon
+	wait := offerRetryAfter << min(o.timeouts, 1)
+	switch {
+	case o.refused:
+		wait = offerRetrySoon
+	case o.nextChunk == 1:
+		wait = offerRetrySoon << o.timeouts
 	}
-	return o.unanswered && now.Mono-o.sentAt < offerRetryAfter
+	return o.unanswered && now.Mono-o.sentAt < wait
 }
 
 // OfferNext sends the next chunk to the current primary if the last one was answered, and returns the size of its sessions in
@@ -77,7 +100,11 @@ func (s *Slot) OfferNext(now Instant, to Boot, id uint64, fx *Effects) (sizeByte
 		if repeatsFirstChunk { // A late answer still counts, or a node with a round trip above offerRetrySoon would never get one.
 			id = o.id
 		}
-		*o = offering{diverged: o.diverged, id: id, to: to, announced: o.announced && o.to == to}
+		timeouts := 0
+		if o.to == to && !o.refused {
+			timeouts = min(o.timeouts+1, offerDoublingsMax)
+		}
+		*o = offering{diverged: o.diverged, id: id, to: to, announced: o.announced && o.to == to, timeouts: timeouts}
 		m.Lineage = s.lineage
 		// The primary that a stale replica followed last has everything that the stale replica has.
 		o.listNext = (to != s.backup.lastPrimary || s.role == Backup) && s.Known()+s.requests.byID.Len() > 0 && !s.isSuperseded()
@@ -134,7 +161,7 @@ func (s *Slot) ListsNext() bool { return s.offering.listNext && !s.offering.unan
 // Known returns the number of sessions in the slot, ended ones included.
 func (s *Slot) Known() int { return s.table.Len() }
 
-// OfferReply handles the primary's answer to a chunk. A stale replica drops everything once its offer is complete.
+// OfferReply handles the primary's answer to a chunk.
 func (s *Slot) OfferReply(from Boot, m *OfferReply) {
 	o := &s.offering
 	if !s.Offers() || from != o.to || m.Transfer != o.id || m.Chunk+1 != o.nextChunk || !o.unanswered {
@@ -145,6 +172,9 @@ func (s *Slot) OfferReply(from Boot, m *OfferReply) {
 		return
 	}
 	o.unanswered, o.announced = false, true
+	if m.Chunk > 0 {
+		o.timeouts = 0
+	}
 	for _, i := range m.Wanted {
 		if int(i) < len(o.listed) {
 			o.wanted = append(o.wanted, o.listed[i])
@@ -154,7 +184,7 @@ func (s *Slot) OfferReply(from Boot, m *OfferReply) {
 	switch {
 	case !o.sentLast:
 	case s.role == Holder:
-		s.Drop()
+		s.endMerge()
 	default:
 		s.offering = offering{}
 	}
@@ -164,7 +194,7 @@ func (s *Slot) OfferReply(from Boot, m *OfferReply) {
 // the primary may be waiting: another primary has merged the node's sessions, and was then outranked by this one.
 func (s *Slot) FetchAt(now Instant, from Boot, m *Fetch, fx *Effects) {
 	reply := &Fetched{Slot: s.num, Key: m.Key}
-	mayAsk := s.role == Holder || s.claim.Holds(from) // Another replica asks if its store has lost the values.
+	mayAsk := s.role == Holder && !s.IsMerged() || s.claim.Holds(from) // Another replica asks if its store has lost the values.
 	if r := s.table.Peek(m.Key); r != nil && mayAsk && !s.isSuperseded() {
 		isWarm := s.warmUp(now, r, fx)
 		if !isWarm {

@@ -50,6 +50,20 @@ func (s *Slot) completeEntries(fx *Effects) {
 	}
 }
 
+// AwaitAllBackups makes the pending entries wait for every backup, however few they asked for. A primary whose lease has lapsed calls it.
+// Say that A has sent an entry to B but not to C, and pauses. B crashes, and C takes over and runs the client's retry. When A resumes and
+// reads the acknowledgement of B, it must not report its own execution too.
+func (s *Slot) AwaitAllBackups() {
+	if s.tail.pending == 0 {
+		return
+	}
+	for _, item := range s.tail.items {
+		if item.pending {
+			item.backupsNeeded = s.backupCount()
+		}
+	}
+}
+
 // isFirstPending reports whether no earlier entry is pending on any session of this one.
 func (l *logEntry) isFirstPending() bool {
 	for _, r := range l.records {

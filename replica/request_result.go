@@ -19,6 +19,9 @@ type Result struct {
 	Partial bool
 	// Emptied, with Partial, means that the slot was claimed without its replicas, which may still be running.
 	Emptied bool
+	// Awaited, with StatusNotFound, means that the session may well exist on members that have only just fallen silent. A caller that
+	// would take the answer for a logout should fail instead. Nodes before v0.9 never set it.
+	Awaited bool
 	// Majority, with Partial, means that the node reaches more than half of the members that may be running, and that the answer's slots
 	// were taken over from their replicas. So the answer lacks only what a cut-off minority has accepted.
 	Majority bool

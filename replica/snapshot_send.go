@@ -249,6 +249,16 @@ func (s *Slot) fillChunk(now Instant, m *Snapshot, t *transfer, fx *Effects) (si
 	return sizeBytes + n*rememberedBytes
 }
 
+// AwaitsReply reports whether a reply is for the chunk that its sender has not answered yet.
+func (s *Slot) AwaitsReply(from Boot, m *SnapshotReply) bool {
+	f := s.follower(from)
+	if f == nil || !f.learning() {
+		return false
+	}
+	t := f.transfer
+	return t.id == m.Transfer && m.Chunk+1 == t.nextChunk && t.unanswered != nil
+}
+
 // SnapshotReply handles a learner's answer to a chunk.
 func (s *Slot) SnapshotReply(now Instant, from Boot, m *SnapshotReply, fx *Effects) {
 	f := s.follower(from)
@@ -260,7 +270,7 @@ func (s *Slot) SnapshotReply(now Instant, from Boot, m *SnapshotReply, fx *Effec
 		return
 	}
 	t := f.transfer
-	if m.Chunk+1 != t.nextChunk || t.unanswered == nil {
+	if !s.AwaitsReply(from, m) {
 		return
 	}
 	t.unanswered, t.progressAt, t.complete = nil, now.Mono, t.sentLast

@@ -13,7 +13,7 @@ func appendControl(b []byte, m replica.Message) []byte {
 		return appendHello(b, m)
 	case *replica.Heartbeat:
 		b = appendFixed64(appendDuration(b, m.Sent), m.Digest)
-		return append(b, bitIf(m.ClockOff, heartbeatClockOff)|bitIf(m.Repeated, heartbeatRepeated))
+		return append(b, bitIf(m.ClockOff, heartbeatClockOff)|bitIf(m.Repeated, heartbeatRepeated)|bitIf(m.Asked, heartbeatAsked))
 	case *replica.HeartbeatReply:
 		b = appendFixed64(appendDuration(b, m.Sent), m.Digest)
 		b = append(b, bitIf(m.Granted, heartbeatGranted)|bitIf(m.TimeConfirmed, heartbeatTimeConfirmed)|bitIf(m.StoreLags, heartbeatStoreLags))
@@ -98,6 +98,7 @@ func readControl(r *reader, frameType uint64) replica.Message {
 const (
 	heartbeatClockOff      = 1 << 0
 	heartbeatRepeated      = 1 << 1
+	heartbeatAsked         = 1 << 2
 	heartbeatGranted       = 1 << 0
 	heartbeatTimeConfirmed = 1 << 1
 	heartbeatStoreLags     = 1 << 2
@@ -111,6 +112,7 @@ func readHeartbeat(r *reader) *replica.Heartbeat {
 	if r.more() {
 		flags := r.byte("flags")
 		m.ClockOff, m.Repeated = flags&heartbeatClockOff != 0, flags&heartbeatRepeated != 0
+		m.Asked = flags&heartbeatAsked != 0
 	}
 	return m
 }

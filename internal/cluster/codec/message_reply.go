@@ -38,6 +38,7 @@ const (
 	replyDevices      = 1 << 4
 	replyMajority     = 1 << 5
 	replySurvey       = 1 << 6
+	replyAwaited      = 1 << 7
 )
 
 func replyFlags(m *replica.Reply) byte {
@@ -84,7 +85,7 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 		bitIf(m.Result.Consumed != nil, replyConsumed) | bitIf(m.Result.Heard != nil, replyHeard)
 	third := bitIf(m.Result.Slid, replySlid) | bitIf(m.Result.OmittedBytes > 0, replyOmittedBytes) |
 		bitIf(m.Result.HasSlack, replyHasSlack) | bitIf(m.Result.Described, replyDescribed) | bitIf(len(m.Result.Devices) > 0, replyDevices) |
-		bitIf(m.Result.Majority, replyMajority) | bitIf(m.Result.Survey != nil, replySurvey)
+		bitIf(m.Result.Majority, replyMajority) | bitIf(m.Result.Survey != nil, replySurvey) | bitIf(m.Result.Awaited, replyAwaited)
 	if more|third != 0 {
 		b = append(b, more)
 	}
@@ -176,6 +177,7 @@ func readReply(r *reader, m *replica.Reply) {
 		third := r.byte("third flags")
 		m.Result.Slid, m.Result.HasSlack = third&replySlid != 0, third&replyHasSlack != 0
 		m.Result.Majority = third&replyMajority != 0
+		m.Result.Awaited = third&replyAwaited != 0
 		if third&replyOmittedBytes != 0 {
 			m.Result.OmittedBytes = readSmallNumber(r, "omitted bytes")
 		}
