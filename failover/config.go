@@ -56,6 +56,10 @@ type Config struct {
 	// for the rest. Default: until [Core.Forget]. Package node sets it from its own field LostAfter, which is the setting lost-after.
 	GiveUpAfter time.Duration
 
+	// MinorityWait is how long a node that reaches fewer than half of the members holds no election after [Core.Asked]. With zero it waits
+	// neither for that call nor after it. It has no effect with Guard.
+	MinorityWait time.Duration
+
 	// Settle is how long membership must have been unchanged before slots are rebalanced; default 10 s. It doubles, up to 8
 	// times its value, whenever a member returns within 6 times Settle without having announced its leave. Each quiet period of
 	// 8 times Settle undoes one doubling. Re-replication and drains do not wait for it.
@@ -140,7 +144,7 @@ func (c Config) Validate() error {
 	case c.Lease < 0 || c.Lease > 0 && c.Lease < 10*time.Millisecond:
 		return fmt.Errorf("lease of %v; choose at least 10ms", c.Lease)
 	case c.StuckAfter < 0 || c.LostAfter < 0 || c.TransfersMax < 0 || c.Settle < 0 || c.MovesMax < 0 || c.CheckEvery < 0 || c.MinMembers < 0 || c.AloneAfter < 0 ||
-		c.SaveEvery < 0 || c.RecoverWait < 0 || c.GiveUpAfter < 0:
+		c.SaveEvery < 0 || c.RecoverWait < 0 || c.GiveUpAfter < 0 || c.MinorityWait < 0:
 		return fmt.Errorf("a limit or duration is negative")
 	case c.MemoryBytes < 0:
 		return fmt.Errorf("%d bytes of memory; choose 0 or more", c.MemoryBytes)

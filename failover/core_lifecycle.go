@@ -40,7 +40,8 @@ func (c *Core) Ready(now replica.Instant) (ready bool, reason string) {
 	if why := c.whyNoVoter(now); why != "" {
 		return false, why
 	}
-	if c.Doubt() == replica.DoubtsCopy {
+	// A node of the majority refuses only overdue sessions, and the others may be waiting for the same member.
+	if c.Doubt() == replica.DoubtsCopy && (c.isInMinority(now) || !c.time.isConfirmed) {
 		return false, "cannot tell which sessions have expired until the other members answer"
 	}
 	if why := c.recovering(now); why != "" {

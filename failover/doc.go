@@ -30,7 +30,7 @@
 // # Files
 //
 //	core*, config*  the Core: dispatch of messages, ticks and scans, per-slot state
-//	member*         membership, heartbeats, leases, the failure detector, clock checks, leaving
+//	member*         membership, heartbeats, leases, the failure detector, outages, clock checks, leaving
 //	bootstrap       the vote that forms a cluster
 //	plan*           the choice of each slot's next action, and the limits on it
 //	election*       the candidate, the members' promises, and the winner's claim (promotion)
@@ -41,6 +41,7 @@
 //	transfer*, handoff             how they move
 //	heal_*          offers after a partition, and anti-entropy
 //	recovery*       restart from disk, and damaged copies
+//	outdated*       reporting a slot that continues from a copy that may lack commits
 //	guard*          the guard policy: majority leases, Paxos ballots, the roster of voters
 //	status_*        events and figures for operators
 //

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/failover"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -96,5 +97,26 @@ func TestMembersThatAppearDuringAnElectionMustAnswer(t *testing.T) {
 	}
 	if claims := w.nodes["n1"].core.Claims(); len(claims) > 0 {
 		t.Errorf("n1 has opened slots without an answer from n3 and n4: %v", claims)
+	}
+}
+
+// The primary evicts its backup, completes no new copy, and then fails.
+func TestEvictedBackupKeepsTheSecondCopy(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1, multipleDeaths: true})
+	backup := r.backups[0]
+	r.fate = func(from, to *simNode, m replica.Message) fate {
+		_, isChunk := m.(*replica.Snapshot)
+		isCut := !r.hasEvicted() && from == backup && to == r.primary
+		if isCut || isChunk && from == r.primary {
+			return drop
+		}
+		return pass
+	}
+	r.await("the eviction", 3*time.Second, r.hasEvicted)
+	r.run(2 * time.Second)
+	r.kill(r.primary.name, 100*time.Millisecond)
+	r.await("the evicted backup serves", 5*time.Second, func() bool { return backup.core.Serves(backup.instant(r.now), r.slot) })
+	if got := r.value(backup); got != "old" || r.stats.events[failover.EventOutdated] == 0 {
+		t.Errorf("got %q and the events %v, want the session, reported as outdated", got, r.stats.events)
 	}
 }

@@ -117,23 +117,8 @@ func (c *Core) isInMinority(now replica.Instant) bool { return c.reachLead(now) 
 
 // reachLead returns how many more of the members that may be running are in reach, this node included, than out of reach.
 func (c *Core) reachLead(now replica.Instant) int {
-	lead := 1 - len(c.missing.unmet)
-	countAgainst := func(p *peer) {
-		if !p.left && !p.portRefused {
-			lead--
-		}
-	}
-	for _, p := range c.missing.dropped {
-		countAgainst(p)
-	}
-	for _, b := range c.alive {
-		if c.reaches(now, b) {
-			lead++
-		} else {
-			countAgainst(c.peers[b])
-		}
-	}
-	return lead
+	reached, silent := c.countReach(now, func(*peer) bool { return true })
+	return reached - silent - len(c.missing.unmet)
 }
 
 func (c *Core) reportDoubt(now replica.Instant, level replica.Doubt, fx *replica.Effects) {

@@ -100,7 +100,7 @@ func (c *Core) planRepeats(now replica.Instant) {
 }
 
 func (c *Core) newHeartbeat(now replica.Instant) *replica.Heartbeat {
-	return &replica.Heartbeat{Sent: now.Mono, Digest: c.claims.digest, ClockOff: c.ClockOff(c.Self())}
+	return &replica.Heartbeat{Sent: now.Mono, Digest: c.claims.digest, ClockOff: c.ClockOff(c.Self()), Asked: c.outage.askedAt != 0}
 }
 
 // receiveHeartbeat answers a member, and grants it a lease unless one of its slots is promised to another candidate. The node
@@ -115,6 +115,9 @@ func (c *Core) receiveHeartbeat(now replica.Instant, machineWall int64, from rep
 		p.lease.grantedAt = now.Mono
 	}
 	c.noteClock(now, p, m.ClockOff)
+	if m.Asked {
+		c.outage.noteAsked(now)
+	}
 	fx.Send = append(fx.Send, replica.Envelope{To: from, Unsure: !m.Repeated, Msg: &replica.HeartbeatReply{
 		Sent: m.Sent, Digest: c.claims.digest, Granted: grant, Led: c.claims.led[from],
 		Wall: machineWall, WallAheadMillis: machineWall - now.Wall, TimeConfirmed: c.time.isConfirmed, StoreLags: c.storeLags(now),
@@ -140,6 +143,7 @@ func (c *Core) receiveHeartbeatReply(now replica.Instant, from replica.Boot, m *
 		if now.Mono-m.Sent > c.cfg.Lease/4 {
 			p.heartbeats.lateAt = now.Mono
 		}
+		c.noteRoundTrip(now, p, now.Mono-m.Sent)
 		if !m.StoreLags {
 			p.heartbeats.savedAt = max(p.heartbeats.savedAt, m.Sent)
 		}
@@ -156,8 +160,7 @@ func (c *Core) receiveHeartbeatReply(now replica.Instant, from replica.Boot, m *
 		p.lease.heldFrom = max(p.lease.heldFrom, m.Sent)
 		c.renewUnbackedLease(now, p)
 	case m.Granted && now.Mono-p.claims.wantedAt > compareAfter:
-		p.claims.wantedAt = now.Mono
-		send(fx, from, &replica.ClaimsWanted{})
+		c.wantClaims(now, from, fx)
 	}
 	c.compareClaims(now, from, m.Digest, fx)
 }
@@ -186,6 +189,19 @@ func (c *Core) compareClaims(now replica.Instant, from replica.Boot, digest uint
 	}
 	if now.Mono-p.sameSince > compareAfter || now.Mono-p.differSince > compareAtLatest {
 		p.sameSince, p.differSince = now.Mono, now.Mono
+		c.wantClaims(now, from, fx)
+	}
+}
+
+// wantClaims asks a member for all its claims, unless its last such answer may still be on its way.
+func (c *Core) wantClaims(now replica.Instant, from replica.Boot, fx *replica.Effects) {
+	p := c.peers[from]
+	if p.hasAnsweredSince(p.claims.wantedAt) || now.Mono-p.claims.wantedAt > compareAtLatest {
+		p.claims.wantedAt = now.Mono
 		send(fx, from, &replica.ClaimsWanted{})
 	}
 }
+
+// hasAnsweredSince reports whether a peer has answered a heartbeat that was sent at an Instant.Mono or later. Heartbeats share their stream
+// with elections and claims, so an earlier question that is still unanswered is lost, not queued.
+func (p *peer) hasAnsweredSince(sent time.Duration) bool { return p.heartbeats.answered >= sent }

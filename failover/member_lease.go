@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/replica"
@@ -39,10 +40,11 @@ func (c *Core) holdsLeaseFrom(now replica.Instant, b replica.Boot) bool {
 	return p != nil && p.lease.heldFrom != 0 && now.Mono < p.lease.heldFrom+c.cfg.Lease
 }
 
-// alone reports whether gossip knows no other member, so that this node serves by itself. After a stall it trusts that only
+// alone reports whether gossip knows no other member but bystanders, so that this node serves by itself. After a stall it trusts that only
 // once other members have had the time to be heard.
 func (c *Core) alone(now replica.Instant) bool {
-	return len(c.alive) == 0 && (c.lifecycle.stalledAt == 0 || now.Mono-c.lifecycle.stalledAt > c.cfg.suspectAfter())
+	matters := func(b replica.Boot) bool { return !c.isBystander(now, b) }
+	return !slices.ContainsFunc(c.alive, matters) && (c.lifecycle.stalledAt == 0 || now.Mono-c.lifecycle.stalledAt > c.cfg.suspectAfter())
 }
 
 // renewUnbackedLease renews the lease for slots without backups. While it holds, any member can extend it. Once it has
@@ -60,7 +62,7 @@ func (c *Core) renewUnbackedLease(now replica.Instant, grantor *peer) {
 		switch {
 		case c.holdsLeaseFrom(now, b):
 			until = max(until, c.peers[b].lease.heldFrom+c.cfg.Lease)
-		case !c.suspect(now, b):
+		case !c.suspect(now, b) && !c.grantsTooLate(now, b):
 			return
 		}
 	}

@@ -84,3 +84,25 @@ func TestClaimedIncarnationGetsTimeToBeHeard(t *testing.T) {
 		}
 	})
 }
+
+// Only one of two backups has a commit, and its acknowledgement arrives when the primary may have been deposed.
+func TestLapsedPrimaryWaitsForAllBackups(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 2})
+	r.fate = func(from, to *simNode, m replica.Message) fate {
+		_, isAck := m.(*replica.Ack)
+		switch {
+		case isAck && to == r.primary:
+			return keep
+		case r.isUpdate(m) && to == r.backups[0]:
+			return pass
+		}
+		return r.mute(r.primary)(from, to, m)
+	}
+	got := r.set(r.primary, "new", replica.DurableOne)
+	r.run(400 * time.Millisecond)
+	r.release()
+	r.run(10 * time.Millisecond)
+	if got.given && got.Status == replica.StatusOK {
+		t.Errorf("the primary has acknowledged the commit without a lease: %+v", got)
+	}
+}

@@ -62,7 +62,7 @@ func (c *Core) tickMissing(now replica.Instant) {
 	found, serving, reached := len(m.unmet) > 0, len(m.unmet), 1
 	note := func(p *peer) {
 		found = found || !p.left
-		if !p.left && !p.portRefused {
+		if p.mayBeRunning() {
 			serving++
 		}
 	}
@@ -92,7 +92,7 @@ func (c *Core) isPartial(now replica.Instant, slot uint32) bool {
 	return c.missing.serving.holds(now.Mono) || len(c.slots[slot].claim.Emptied) > 0
 }
 
-// markPartial sets Result.Partial, Emptied and Majority in the answer to a load or a list, if that is the last of the effects. Under
+// markPartial sets Result.Partial, Emptied, Awaited and Majority in the answer to a load or a list, if that is the last of the effects. Under
 // guard no other side serves.
 func (c *Core) markPartial(now replica.Instant, slot uint32, q request, fx *replica.Effects) {
 	isRead := q.Load != nil || q.List != nil
@@ -103,6 +103,7 @@ func (c *Core) markPartial(now replica.Instant, slot uint32, q request, fx *repl
 		res := &fx.Done[last].Result
 		res.Partial = c.isPartial(now, slot)
 		res.Emptied = c.missing.serving.holds(now.Mono) && len(c.slots[slot].claim.Emptied) > 0
+		res.Awaited = res.Status == replica.StatusNotFound && c.awaitsSessions(now, c.slots[slot].claim)
 		isEmptied := len(c.slots[slot].claim.Emptied) > 0
 		for _, more := range res.Slots {
 			res.Partial = res.Partial || c.isPartial(now, more)

@@ -15,7 +15,7 @@ type cause int
 
 const (
 	forCopy      cause = iota // forCopy means that a copy is missing.
-	forDrain                  // forDrain means that a member drains, or its clock is off and it must not lead.
+	forDrain                  // forDrain means that a member drains, or its clock is off and it must not lead, or one zone has all copies.
 	forRebalance              // forRebalance means that the slot's preferred replicas are other members.
 	causes
 )

@@ -13,7 +13,8 @@ import (
 // dropped as soon as another member has the copy.
 func (c *Core) rebalanceAction(now replica.Instant, v view, gone func(replica.Boot) bool) (action, blocker) {
 	a := action{slot: v.slot, cause: forRebalance}
-	if c.namesDraining(v.claim) || c.ClockOff(c.Self()) {
+	lacksSecondZone := c.cfg.Backups > 0 && c.inOwnZone(v.claim.Backups) && !c.inOwnZone(v.preferred)
+	if c.namesDraining(v.claim) || c.ClockOff(c.Self()) || lacksSecondZone {
 		a.cause = forDrain
 	}
 	first, surplus := v.preferred[0], c.surplus(v)
@@ -48,6 +49,15 @@ func (c *Core) rebalanceAction(now replica.Instant, v view, gone func(replica.Bo
 		return action{}, notBlocked
 	}
 	return a, notBlocked
+}
+
+// inOwnZone reports whether all the members are in this node's zone. After a partition between zones, that holds for the backups of every
+// slot. Such a slot lacks a copy that was promised, so it must not wait for the membership to settle.
+func (c *Core) inOwnZone(members []replica.Boot) bool {
+	return !slices.ContainsFunc(members, func(b replica.Boot) bool {
+		p := c.peers[b]
+		return p != nil && p.member.Zone != c.cfg.Self.Zone
+	})
 }
 
 // surplus returns a backup that a slot does not need, a draining one if possible, or zero.

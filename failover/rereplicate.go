@@ -73,7 +73,7 @@ func (c *Core) postponeCopies(now replica.Instant, b replica.Boot, d time.Durati
 
 func (c *Core) copiesPostponed(now replica.Instant, b replica.Boot) bool {
 	p := c.peers[b]
-	return p == nil || now.Mono < p.copyNotBefore
+	return p == nil || now.Mono < p.copyNotBefore || c.isBehindSlowLink(b)
 }
 
 // noteUnderReplicated records since when a slot of this node has lacked a copy.

@@ -55,6 +55,7 @@ func scenarioOf(seed uint64, steps int) scenario {
 	if s.pattern == splits {
 		s.aloneAfter = milliseconds(0, 1500, 3000)
 	}
+	s.minorityWait = milliseconds(0, 700, 3500) // With the shorter ones, most minorities go on alone, so that their merges are checked.
 	return s
 }
 

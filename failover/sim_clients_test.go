@@ -42,6 +42,7 @@ func (w *world) request(name string, m *replica.Request, done func(replica.Resul
 		m := withAsker(m, t)
 		w.step(n, func(now replica.Instant, fx *replica.Effects) {
 			n.core.Prefetch(m)
+			n.core.Asked(now, m)
 			n.core.Request(now, p.slot, t, m, fx)
 			if w.requests.duration > 0 {
 				n.core.Observe(w.requests.duration)

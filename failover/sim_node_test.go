@@ -92,7 +92,7 @@ func (w *world) start(name string) *simNode {
 	cfg := failover.Config{
 		Self: n.self, Slots: w.cfg.slots, Backups: w.cfg.backups, Expect: w.cfg.expect, TransfersMax: w.cfg.transfersMax,
 		Lease: w.cfg.lease, Settle: w.cfg.settle, CheckEvery: w.cfg.checkEvery, MinMembers: w.cfg.minMembers, BytesPerSecond: w.cfg.bytesPerSecond, MovesMax: w.cfg.movesMax,
-		Guard: w.cfg.guard, GiveUpAfter: w.cfg.giveUpAfter, Random: rand.New(rand.NewPCG(w.rng.Uint64(), 2)),
+		MinorityWait: w.cfg.minorityWait, Guard: w.cfg.guard, GiveUpAfter: w.cfg.giveUpAfter, Random: rand.New(rand.NewPCG(w.rng.Uint64(), 2)),
 	}
 	if before := w.nodes[name]; before != nil && w.cfg.aloneAfter > 0 {
 		cfg.Cluster, cfg.AloneAfter = before.core.Cluster(), w.cfg.aloneAfter

@@ -62,6 +62,8 @@ type cache struct {
 
 // worldConfig says how large a world is and what goes wrong in it.
 type worldConfig struct {
+	minorityWait time.Duration
+
 	seed  uint64
 	nodes int
 

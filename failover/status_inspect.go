@@ -39,3 +39,13 @@ func (c *Core) InMotion(slot uint32) bool {
 func (c *Core) Busy(slot uint32) float64 {
 	return c.slots[slot].load.at(c.schedule.scannedAt) * math.Ln2 / loadHalvedIn.Seconds()
 }
+
+// IsMerging reports whether this node offers a stale copy to a primary, or is offered one.
+func (c *Core) IsMerging() bool {
+	for i := range c.slots {
+		if data := c.slots[i].data; data.Offers() || data.Reuniting() {
+			return true
+		}
+	}
+	return false
+}

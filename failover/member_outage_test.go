@@ -1,0 +1,64 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/replica"
+)
+
+const minorityWait = 3500 * time.Millisecond
+
+func TestOutageOfTheWholeNetworkChangesNoClaim(t *testing.T) {
+	for seed := range testenv.Seeds(t, 4) {
+		nodes := 3 + int(seed%4)
+		w := formed(t, worldConfig{seed: seed, nodes: nodes, expect: nodes, slots: 8, backups: 1, detectsSplits: true, minorityWait: minorityWait})
+		w.hooks.onEvent = func(n *simNode, e replica.Event) {
+			if e.Kind == failover.EventPromoted || e.Kind == failover.EventEvicted || e.Kind == failover.EventLost {
+				w.fail("%s reports %q", n.name, e.Kind)
+			}
+		}
+		for _, name := range w.names {
+			w.partition([]string{name}, cutDrop)
+		}
+		w.run(time.Second + w.upTo(3*time.Minute))
+		w.heal()
+		w.run(2 * minorityWait)
+		w.settled(time.Second)
+	}
+}
+
+// Two of five members are cut off, and a client asks only one of them.
+func TestMinorityServesOnceItIsAsked(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 8, backups: 1, detectsSplits: true, minorityWait: minorityWait})
+	backup, other := r.backups[0], r.others[0]
+	serves := func() bool { return backup.core.Serves(backup.instant(r.now), r.slot) }
+	r.partition([]string{backup.name, other.name}, cutDrop)
+	r.run(2 * time.Second)
+	other.core.Asked(other.instant(r.now), &replica.Request{List: &replica.List{Listen: &replica.Listen{}}})
+	r.run(10 * time.Second)
+	r.send(other, read(r.id))
+	r.run(minorityWait - 100*time.Millisecond)
+	if serves() {
+		t.Fatal("the minority has not waited")
+	}
+	r.await("the backup serves", time.Second, serves)
+}
+
+func TestMissIsAwaitedUntilTheReplicasAreGivenUp(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 8, backups: 1, detectsSplits: true, minorityWait: minorityWait})
+	r.partition([]string{r.primary.name, r.backups[0].name}, cutDrop)
+	for _, c := range []struct {
+		after time.Duration
+		want  bool
+	}{{6 * time.Second, true}, {2 * time.Minute, false}} {
+		r.run(c.after)
+		got := r.send(r.boots[r.others[0].core.Claim(r.slot).Primary], read(r.id))
+		r.run(10 * time.Millisecond)
+		if got.Status != replica.StatusNotFound || got.Awaited != c.want {
+			t.Errorf("after %v: got %+v, want no session, and Awaited %t", c.after, got, c.want)
+		}
+	}
+}
