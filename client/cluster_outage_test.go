@@ -1,18 +1,25 @@
 package client_test
 
 import (
+	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/harness/testcluster"
+	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
 
-// A node that is alone for two seconds restarts the slots of the others as empty, and lacks the sessions that begin meanwhile.
+// A node that goes on alone for two seconds restarts the slots of the others as empty, and lacks the sessions that begin meanwhile.
 func TestNoSessionIsMissingWhenANodeReturns(t *testing.T) {
-	inCluster(t, func(t *testing.T, c *cluster) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &cluster{testcluster.Simulate(t, func(conf *node.Config) { conf.MinorityWait = node.NoMinorityWait }), t}
 		_, cl := c.server("10.0.1.1")
 		defer func() { must(t, cl.Close()) }()
 		emptied := 0
@@ -58,4 +65,44 @@ func keepLoading(t *testing.T, cl *client.Client, key replica.Key, delay time.Du
 			return
 		}
 	}
+}
+
+// An embedded node is cut off and serves alone. It is asked for sessions that have begun on the other side.
+func TestMinorityFailsAMissButAcceptsLoginsAndLogouts(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		visit := func(at int, cookies []*http.Cookie, handle func(*client.Session) error) (*http.Response, error) {
+			sessions, err := client.ManagerConfig{Store: c.Nodes[at].Node, Log: testcluster.Logger(t)}.Build()
+			must(t, err)
+			in, out := httptest.NewRequest(http.MethodPost, "/", nil), httptest.NewRecorder()
+			for _, cookie := range cookies {
+				in.AddCookie(cookie)
+			}
+			sessions.Wrap(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+				err = handle(client.FromContext(r.Context()))
+			})).ServeHTTP(out, in)
+			return out.Result(), err
+		}
+		write := func(s *client.Session) error { return client.Set(s, "seen", true) }
+		logIn := func(s *client.Session) error { return errors.Join(s.RenewID(), write(s)) }
+		c.Isolate("10.0.0.1")
+		time.Sleep(3 * time.Second)
+		for _, request := range []struct {
+			name   string
+			handle func(*client.Session) error
+			want   int
+		}{
+			{"a page", write, http.StatusServiceUnavailable},
+			{"a login", logIn, http.StatusOK},
+			{"a logout", (*client.Session).Destroy, http.StatusOK},
+		} {
+			begun, err := visit(1, nil, write)
+			must(t, err)
+			got, err := visit(0, begun.Cookies(), request.handle)
+			mustFail := request.want != http.StatusOK
+			keepsCookie := len(got.Cookies()) == 0
+			if got.StatusCode != request.want || errors.Is(err, client.ErrPartial) != mustFail || keepsCookie != mustFail {
+				t.Errorf("%s: got status %d, cookies %v and error %v, want status %d", request.name, got.StatusCode, got.Cookies(), err, request.want)
+			}
+		}
+	})
 }

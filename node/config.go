@@ -27,6 +27,8 @@ const (
 	JoinTimeoutDefault = time.Minute
 	AloneAfterDefault  = 2 * time.Minute
 	LeaseDefault       = 300 * time.Millisecond
+	// MinorityWaitDefault is longer than members need to find each other after an outage, and shorter than a request's default timeout.
+	MinorityWaitDefault = 3500 * time.Millisecond
 	// DrainDeadlineDefault is how long a stopping node spends handing off its slots before it leaves.
 	DrainDeadlineDefault = 25 * time.Second
 
@@ -46,6 +48,9 @@ const NoBackups = -1
 
 // LeaveAtOnce is the value of Config.DrainDeadline that makes a node leave without draining.
 const LeaveAtOnce time.Duration = -1
+
+// NoMinorityWait is the value of Config.MinorityWait that makes a minority take over at once.
+const NoMinorityWait time.Duration = -1
 
 // Config configures [New]. Zero fields select the documented defaults. Do not modify it after New.
 type Config struct {
@@ -89,9 +94,12 @@ type Config struct {
 	// guarantee for its sessions. Default: never; the slot waits for its replicas or for [Node.Forget]. It becomes
 	// [failover.Config.GiveUpAfter]. The field LostAfter of that package is another timer.
 	LostAfter time.Duration
-	Limits    replica.Limits
-	Moves     Moves
-	Traffic   Traffic
+	// MinorityWait applies to SplitAvailable. A node that reaches fewer than half of the members takes no slot over until this long after
+	// the first request. Default 3.5 seconds. With NoMinorityWait it takes over at once, so sessions can seem missing after an outage.
+	MinorityWait time.Duration
+	Limits       replica.Limits
+	Moves        Moves
+	Traffic      Traffic
 	// CacheBytes is the approximate memory limit for caching other nodes' sessions for this process's own requests. Default 64 MiB; a
 	// negative value disables the cache.
 	CacheBytes int
@@ -160,6 +168,7 @@ func (c Config) withDefaults() Config {
 	c.MinCopies = cmp.Or(c.MinCopies, minCopiesDefault)
 	c.Lease = cmp.Or(c.Lease, LeaseDefault)
 	c.DrainDeadline = cmp.Or(c.DrainDeadline, DrainDeadlineDefault)
+	c.MinorityWait = cmp.Or(c.MinorityWait, MinorityWaitDefault)
 	c.Moves = c.Moves.withDefaults()
 	if c.Key.IsZero() {
 		c.Key = wire.DevelopmentKey()
@@ -311,6 +320,8 @@ func (c *Config) validateSplit() error {
 	switch {
 	case c.Split != SplitAvailable && c.Split != SplitGuard:
 		return fmt.Errorf("%w: split policy %q: choose %s or %s", ErrConfig, c.Split, SplitAvailable, SplitGuard)
+	case c.MinorityWait < 0 && c.MinorityWait != NoMinorityWait:
+		return fmt.Errorf("%w: minority-wait %v is negative: choose 0, to take over at once, or more", ErrConfig, c.MinorityWait)
 	case c.MinMembers < 0 || c.MinMembers > 1000:
 		return fmt.Errorf("%w: min-members %d: choose 1 to 1000", ErrConfig, c.MinMembers)
 	case c.MinMembers > 0 && c.Split != SplitGuard:

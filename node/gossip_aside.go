@@ -1,10 +1,13 @@
 package node
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/warning"
 	"github.com/sessnode/sessnode/node/internal/aside"
+	"github.com/sessnode/sessnode/node/internal/netwatch"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -28,6 +31,7 @@ type illness struct {
 	opinion     aside.Opinion // opinion is what this node publishes, apart from its setting.
 	repeatUntil time.Duration // repeatUntil is an Instant.Mono.
 	aside       string        // aside names the member that is set aside, or is empty.
+	whyKept     string        // whyKept says why no other member is.
 }
 
 // updateOpinion judges the members and this node's capacity, and reports whether gossip should repeat the result.
@@ -82,7 +86,9 @@ func (n *Node) chooseAside(alive []meta) []replica.Member {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.setAside(aside.Choose(opinions, max(n.cfg.MinCopies, n.fewestVoters())), alive)
+	name, whyNone := aside.Choose(opinions, max(n.cfg.MinCopies, n.fewestVoters()))
+	n.illness.whyKept = cmp.Or(whyNone, "another member is set aside")
+	n.setAside(name, alive)
 	members := make([]replica.Member, 0, len(alive))
 	for _, m := range alive {
 		member := m.member()
@@ -117,6 +123,23 @@ func (n *Node) setAside(name string, alive []meta) {
 		n.log.Warn(eventMemberAside, "peer", name, "remedy", "repair its network or its machine, or stop it")
 		n.telemetry.recentEvents.add(timeOf(now.Wall), eventMemberAside, name, 1)
 	}
+}
+
+// keptWarnings names the members that this node finds ill, and says why they keep their slots. A node that is set aside finds all
+// others ill. Node.mu is held.
+func (n *Node) keptWarnings(members []MemberStatus) (all []warning.Warning) {
+	for _, m := range members {
+		if !m.SetAside && !n.isAside() && n.illness.witness.IsIll(n.cfg.Clock().Mono, m.Name) {
+			all = append(all, warning.MemberKept.With(m.Name, n.illness.whyKept))
+		}
+	}
+	return all
+}
+
+// isUnreliable returns MemberStatus.Unreliable. Node.mu is held.
+func (n *Node) isUnreliable(m replica.Member, problems []NetworkProblem) bool {
+	now := n.cfg.Clock()
+	return !n.core.InTouch(now, m.Boot) || n.illness.witness.IsUnreliable(now.Mono, m.Name) || netwatch.IsLossy(problems, m.Name)
 }
 
 // isAside reports whether this node is the one that is set aside. Node.mu is held.

@@ -22,7 +22,7 @@ func (n *Node) Serves() error {
 		return fmt.Errorf("%w: %s", replica.ErrUnavailable, why)
 	}
 	n.noteServing(now)
-	if now.Mono < n.servesUntil {
+	if now.Mono < n.servesUntil || n.core.SitsOut(now) { // A load balancer must send a minority the request that it waits for.
 		return nil
 	}
 	ready, why := n.ready()

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/sessnode/sessnode/internal/cluster/memoryuse"
+	"github.com/sessnode/sessnode/internal/warning"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -18,6 +19,8 @@ type ZoneStatus struct {
 	Problems   []string `json:"problems,omitempty"`
 	// Suspended names what would fail although the cluster survives, until the zone is back or its members are forgotten.
 	Suspended []string `json:"suspended,omitempty"`
+	// WaitSeconds is how much longer than a failover requests would wait, because the other members are a minority.
+	WaitSeconds float64 `json:"wait_seconds,omitempty"`
 
 	LostSlots int `json:"lost_slots"` // LostSlots counts the slots that have a live copy in this zone, and none elsewhere.
 	// NeededBytes estimates the memory that each remaining node would need once the copies are restored, from this node's use per slot.
@@ -47,9 +50,13 @@ func (n *Node) zoneStatuses(s *Status, members []replica.Member, use memoryuse.U
 			z.Votes, z.VotesLeft = len(s.Guard.Voters), votesOf(s.Guard.Voters, others)
 		}
 		z.Problems = n.zoneProblems(z, len(others), use.LimitBytes)
+		z.Problems = append(z.Problems, n.unsettledProblems(s, zone)...)
 		z.Survivable = len(z.Problems) == 0
 		if z.Survivable && s.Guard == nil {
 			z.Suspended = suspendedWithout(z.Members+len(s.Missing), len(others))
+			if z.Members > len(others) {
+				z.WaitSeconds = max(n.cfg.MinorityWait, 0).Seconds()
+			}
 		}
 		all = append(all, z)
 	}
@@ -116,6 +123,36 @@ func (n *Node) zoneProblems(z ZoneStatus, remaining, limitBytes int) (all []stri
 	}
 	if remaining < max(n.core.MinMembers(), n.cfg.MinCopies) {
 		all = append(all, "the other nodes are fewer than -min-members or -min-copies")
+	}
+	return all
+}
+
+// unsettledProblems says why the claims alone do not show that a zone may fail. Node.mu is held.
+func (n *Node) unsettledProblems(s *Status, zone string) (all []string) {
+	for _, m := range s.Members {
+		isOutOfUse := m.SetAside && m.Zone == zone
+		if !isOutOfUse && (m.SetAside || m.Unreliable) {
+			all = append(all, m.Name+" or the link to it is unreliable")
+		}
+	}
+	if s.Slots.Dead > 0 {
+		all = append(all, fmt.Sprintf("%s no live primary", slotsHave(s.Slots.Dead)))
+	}
+	if n.core.IsMerging() {
+		all = append(all, "sessions are still to be merged")
+	}
+	return all
+}
+
+// zoneWarnings names the zones that have all copies of some slots, although the ring would spread them.
+func zoneWarnings(s *Status) (all []warning.Warning) {
+	if s.Backups == 0 || slices.ContainsFunc(s.Members, func(m MemberStatus) bool { return m.Zone == "" }) {
+		return nil
+	}
+	for _, z := range s.Zones {
+		if z.LostSlots > 0 {
+			all = append(all, warning.CopiesInOneZone.With(slotsHave(z.LostSlots), z.Zone))
+		}
 	}
 	return all
 }

@@ -25,7 +25,7 @@ var samples = map[string]string{
 	"redis-tls-key": "node-key.pem", "tls-ca": "ca.pem", "tls-cert": "node.pem", "tls-key": "node-key.pem",
 	"archive-cluster": "shop", "disk": "disk", "lost-after": "1h", "redis-rules": "pooled=shop:*,user:passport.user=sess:*",
 	"redis-socket-mode": "600", "require-zone": "true", "admin-read-token-file": "read-token", "redis-sessions": "express=shop:,django",
-	"has-standby": "true", "keep-ill-members": "true",
+	"has-standby": "true", "keep-ill-members": "true", "minority-wait": "2s",
 }
 
 // triedApart are the settings that are not tried together with the others.

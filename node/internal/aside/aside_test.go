@@ -31,7 +31,9 @@ func TestWitness(t *testing.T) {
 		{"another member becomes late too", []span{late(10, "a"), late(6, "a", "b")}, ""},
 		{"well for less than a minute", []span{late(5, "a"), late(63)}, "a"},
 		{"well for a minute", []span{late(5, "a"), late(64)}, ""},
-		{"the trouble moves to the successor", []span{late(5, "a"), late(300, "b")}, ""},
+		{"the trouble moves to the successor", []span{late(5, "a"), late(15, "b")}, ""},
+		{"the trouble stays there although the first member is back", []span{late(5, "a"), late(18, "b")}, "b"},
+		{"another illness soon after a long one", []span{late(60, "a"), late(10), late(21, "b")}, "b"},
 		{"the trouble moves back", []span{late(5, "a"), late(5, "b"), late(15, "a")}, "a"},
 		{"another illness after a calm minute", []span{late(5, "a"), late(64), late(5, "b")}, "b"},
 	} {
@@ -107,7 +109,7 @@ func TestChoose(t *testing.T) {
 			}
 			members[b].Blames, members[c].Blames = aside.BlameOf("a"), aside.BlameOf("a")
 			test.change(members)
-			if got := aside.Choose(members, test.needed); got != test.want {
+			if got, whyNone := aside.Choose(members, test.needed); got != test.want || (got == "") == (whyNone == "") {
 				t.Errorf("got %q, want %q", got, test.want)
 			}
 		})

@@ -19,30 +19,37 @@ type Opinion struct {
 	Blames       Blame
 }
 
-// Choose returns the name of the member to set aside, or "" if there is none. needed is how many members must remain that do not drain.
+// Choose returns the name of the member to set aside, or why there is none. needed is how many members must remain that do not drain.
 // All members that have heard the same gossip choose alike.
-func Choose(members []Member, needed int) string {
+func Choose(members []Member, needed int) (name, whyNone string) {
 	witnesses := map[Blame]int{}
 	for _, m := range members {
 		if !m.TakesPart {
-			return ""
+			return "", "a member has -keep-ill-members, or runs v0.7 or older"
 		}
 		witnesses[m.Blames]++
 	}
 	var blamed []string
-	remaining := 0
+	remaining, isAtCapacity := 0, false
 	for _, m := range members {
-		switch {
-		case witnesses[BlameOf(m.Name)] >= witnessesMin:
+		if witnesses[BlameOf(m.Name)] >= witnessesMin {
 			blamed = append(blamed, m.Name)
-		case m.IsAtCapacity:
-			return ""
-		case !m.IsDraining:
+			continue
+		}
+		isAtCapacity = isAtCapacity || m.IsAtCapacity
+		if !m.IsDraining {
 			remaining++
 		}
 	}
-	if len(blamed) != 1 || remaining < max(needed, witnessesMin) {
-		return ""
+	switch {
+	case len(blamed) == 0:
+		return "", "no two members agree that it alone is at fault"
+	case len(blamed) > 1:
+		return "", "several members are ill"
+	case isAtCapacity:
+		return "", "the others lack the memory or the CPU time for its slots"
+	case remaining < max(needed, witnessesMin):
+		return "", "the others need it for copies or a majority"
 	}
-	return blamed[0]
+	return blamed[0], ""
 }

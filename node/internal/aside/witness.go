@@ -14,6 +14,10 @@ const (
 	// leadMin is how many times as many lapses as any other the blamed member must have. A node that finds several members late is ill
 	// itself, or the whole network is.
 	leadMin = 3
+	// recentSeconds is how long a lapse shows that an illness still lasts. It is longer than the calm phases of a member that flaps.
+	recentSeconds = 8
+	// probation is how long a member must have been back without a lapse before another may be blamed. By then it has slots again.
+	probation = 15 * time.Second
 	// wereLateMax bounds Witness.wereLate, which would otherwise keep the members that have gone.
 	wereLateMax = 128
 )
@@ -32,9 +36,10 @@ type Witness struct {
 	// wereLate names the members whose last answer was late, oldest first.
 	wereLate []string
 	blamed   string
-	// lastBlamed is the only member that may be blamed, until no member is unreliable. If requests overload a node, they overload its
-	// successor too, and blaming that one next would drive out one node after another.
+	// lastBlamed is the only member that may be blamed, until it has passed its probation or no member is unreliable. If requests
+	// overload a node, they overload its successor too, and blaming that one at once would drive out one node after another.
 	lastBlamed string
+	blamedAt   time.Duration // blamedAt is when lastBlamed was last blamed.
 }
 
 // lapses has a bit for each of the 64 seconds up to last, which is set if the member had a lapse in it.
@@ -47,6 +52,8 @@ func (l lapses) at(now time.Duration) lapses {
 	second := now.Truncate(time.Second)
 	return lapses{l.bits << max((second-l.last)/time.Second, 0), second}
 }
+
+func (l lapses) anyWithin(seconds int) bool { return l.bits&(1<<seconds-1) != 0 }
 
 // NoteReply records the answer to a heartbeat. It is late if the lease of the heartbeat before, which was sent a third of a lease earlier,
 // has expired meanwhile. Two late answers in a row are a lapse. One alone delays requests only for a moment.
@@ -74,19 +81,46 @@ func (w *Witness) NoteLapse(now time.Duration, name string) {
 // Blame returns the member that has far more lapses than all others. A blame ends when another member has lapses too, or when the blamed one
 // has had none for 64 seconds. Call it about once a second.
 func (w *Witness) Blame(now time.Duration) Blame {
+	hasRecovered := now-max(w.blamedAt, w.lapses[w.lastBlamed].last) > probation
+	if hasRecovered {
+		delete(w.lapses, w.lastBlamed)
+		w.lastBlamed = ""
+	}
 	worst, most, runnerUp := w.rank(now)
 	isUnreliable := most >= lapsesMin || most > 0 && worst == w.blamed
 	standsOut := most >= leadMin*runnerUp
+	isSucceeded := !w.IsIll(now, worst) && w.isAnyIll(now)
 	w.blamed = ""
 	switch {
 	case !isUnreliable:
 		w.lastBlamed = ""
 		return 0
-	case !standsOut, w.lastBlamed != "" && w.lastBlamed != worst:
+	case !standsOut, isSucceeded, w.lastBlamed != "" && w.lastBlamed != worst:
 		return 0
 	}
 	w.blamed, w.lastBlamed = worst, worst
+	w.blamedAt = now
 	return BlameOf(worst)
+}
+
+// IsIll reports whether a member has had enough lapses for a blame, and still has them.
+func (w *Witness) IsIll(now time.Duration, name string) bool {
+	l := w.lapses[name].at(now)
+	return bits.OnesCount64(l.bits) >= lapsesMin && l.anyWithin(recentSeconds)
+}
+
+// IsUnreliable reports whether a member is ill, or has just had a lapse, which may be the first of an illness.
+func (w *Witness) IsUnreliable(now time.Duration, name string) bool {
+	return w.IsIll(now, name) || w.lapses[name].at(now).anyWithin(2)
+}
+
+func (w *Witness) isAnyIll(now time.Duration) bool {
+	for name := range w.lapses {
+		if w.IsIll(now, name) {
+			return true
+		}
+	}
+	return false
 }
 
 // rank returns the member with the most lapses, their number, and the most that any other member has. It forgets those without lapses.

@@ -16,7 +16,7 @@ import (
 
 // passedSettings are the settings of serve that a lab passes on to its nodes. None of them names an address, a key or a directory, so
 // a lab with the settings file of a real cluster cannot touch that cluster.
-var passedSettings = strings.Fields(`split min-members lost-after backups min-copies lease keep-ill-members slots alone-after
+var passedSettings = strings.Fields(`split minority-wait min-members lost-after backups min-copies lease keep-ill-members slots alone-after
 	redis-sessions redis-rules memory quota limits budget transfers moves settle slow-factor log log-level`)
 
 // labSettings holds the settings of a lab's nodes, which come from the lab's flags and from a settings file. The environment is not read,

@@ -14,6 +14,8 @@ import (
 	"github.com/rivo/uniseg"
 
 	"github.com/sessnode/sessnode/internal/text/redact"
+
+	"github.com/sessnode/sessnode/internal/text/plural"
 )
 
 // Quote returns the text unchanged if a terminal can show it, otherwise quoted as in Go.
@@ -63,15 +65,7 @@ func Truncate(text string, columns int) string {
 }
 
 // Count returns a number with a regular noun in the matching form, such as "1 copy" or "2 copies".
-func Count[N int | int64 | uint64](n N, singular string) string {
-	if n == 1 {
-		return "1 " + singular
-	}
-	if stem, ok := strings.CutSuffix(singular, "y"); ok && strings.TrimRight(stem, "aeiou") == stem {
-		return fmt.Sprintf("%d %sies", n, stem)
-	}
-	return fmt.Sprintf("%d %ss", n, singular)
-}
+func Count[N int | int64 | uint64](n N, singular string) string { return plural.Count(n, singular) }
 
 // OrDash replaces an empty cell.
 func OrDash(s string) string { return cmp.Or(s, "-") }

@@ -25,6 +25,9 @@ func printZones(w io.Writer, s node.Status) error {
 		if z.Votes > 0 {
 			votes = fmt.Sprintf("%d of %d", z.VotesLeft, z.Votes)
 		}
+		if z.WaitSeconds > 0 {
+			verdict += fmt.Sprintf(" after a wait of %g s", z.WaitSeconds)
+		}
 		if len(z.Suspended) > 0 {
 			verdict += ", but " + strings.Join(z.Suspended, " and ") + " fail until 'sessnode forget'"
 		}

@@ -21,7 +21,7 @@ func asideStatuses() (all []node.Status) {
 
 func TestMemberThatIsSetAside(t *testing.T) {
 	const (
-		allSafe    = "safe: any one of n1, n2, n3 may be stopped; set aside: n3"
+		needed     = "n3 is set aside, and would get slots again if another member stopped: repair or stop n3 first"
 		notYetIdle = "n1 waits until all members have taken the slots from n3, which is set aside"
 	)
 	for _, c := range []struct {
@@ -30,12 +30,12 @@ func TestMemberThatIsSetAside(t *testing.T) {
 		silent []string // silent has the last members, whose statuses are left out.
 		want   string
 	}{
-		{"it answers", nil, nil, allSafe},
-		{"it does not answer", nil, []string{"n3"}, "safe: any one of n1, n2 may be stopped; set aside: n3"},
+		{"it answers", nil, nil, needed},
+		{"it does not answer", nil, []string{"n3"}, needed},
 		{"it has lost sight of the others", func(all []node.Status) {
 			all[2].Members, all[2].Slots.Dead = []node.MemberStatus{{Name: "n3", Boot: "n3"}}, 9
 			all[2].Missing = []node.MissingStatus{{Name: "n1"}, {Name: "n2"}}
-		}, nil, allSafe},
+		}, nil, needed},
 		{"another does not answer", nil, []string{"n2", "n3"}, "n2: no answer"},
 		{"the others lack a copy", func(all []node.Status) { all[1].Slots.Short = 1 }, nil, "n2 knows 1 slot short of a backup"},
 		{"it is still a backup", func(all []node.Status) { all[1].Members[2].Backup = 1 }, nil, notYetIdle},
@@ -56,17 +56,26 @@ func TestMemberThatIsSetAside(t *testing.T) {
 				c.change(all)
 			}
 			result := new(checker).judge(time.Now(), all[:len(all)-len(c.silent)], c.silent)
-			got := result.Waiting
-			if result.Safe {
-				var out strings.Builder
-				if err := printSafety(&out, result); err != nil {
-					t.Fatal(err)
-				}
-				got = strings.TrimSpace(out.String())
-			}
-			if got != c.want {
-				t.Errorf("got %q, want %q", got, c.want)
+			if result.Safe || result.Waiting != c.want {
+				t.Errorf("got %+v, want to wait because %q", result, c.want)
 			}
 		})
+	}
+}
+
+func TestThreeHealthyMembersAreSafeBesideOneThatIsSetAside(t *testing.T) {
+	all := append(asideStatuses(), asideStatuses()[0])
+	all[3].Node, all[3].Boot = "n4", "n4"
+	for i := range all {
+		all[i].Members[2].Unreliable = true
+		all[i].Members = append(all[i].Members, node.MemberStatus{Name: "n4", Boot: "n4"})
+	}
+	result := new(checker).judge(time.Now(), all, nil)
+	var got strings.Builder
+	if err := printSafety(&got, result); err != nil {
+		t.Fatal(err)
+	}
+	if want := "safe: any one of n1, n2, n3, n4 may be stopped; set aside: n3\n"; !result.Safe || got.String() != want {
+		t.Errorf("got %+v, want %q", result, want)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
+	"github.com/sessnode/sessnode/internal/cluster/safety"
 	"github.com/sessnode/sessnode/internal/cluster/unready"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/node"
@@ -31,8 +32,8 @@ const (
 // errNeverSafe means that waiting cannot make it safe to stop a node.
 var errNeverSafe = errors.New("no node can ever be stopped without losing sessions")
 
-// safety is what `sessnode status -wait-safe -json` prints.
-type safety struct {
+// outcome is what `sessnode status -wait-safe -json` prints.
+type outcome struct {
 	Safe    bool     `json:"safe"`
 	Waiting string   `json:"waiting,omitempty"` // the reason, if it is not safe
 	Members []string `json:"members"`           // that answered
@@ -52,7 +53,7 @@ func Wait(ctx context.Context, std *display.Streams, conn remote.Flags, asJSON b
 	progress := std.Notice("waiting until it is safe to stop a node")
 	defer progress.End()
 	asked := sync.OnceFunc(std.Waiting("waiting for an answer from " + conn.Nodes + remedy(conn)))
-	check := func(ctx context.Context) (safety, error) {
+	check := func(ctx context.Context) (outcome, error) {
 		defer asked()
 		return cluster.check(ctx)
 	}
@@ -66,7 +67,7 @@ func Wait(ctx context.Context, std *display.Streams, conn remote.Flags, asJSON b
 
 // poll repeats a check until its result is safe, and shows the reasons to wait. A check that the limit cuts short finds even healthy
 // members silent, so it does not replace an earlier reason.
-func poll(ctx context.Context, limit time.Duration, check func(context.Context) (safety, error), show func(string)) (safety, error) {
+func poll(ctx context.Context, limit time.Duration, check func(context.Context) (outcome, error), show func(string)) (outcome, error) {
 	started := time.Now()
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, exit.ErrNotInTime)
 	defer cancel()
@@ -77,7 +78,7 @@ func poll(ctx context.Context, limit time.Duration, check func(context.Context) 
 		wasCutShort := took >= limit // A request's own timer may fire just before that of ctx.
 		switch {
 		case err != nil && ctx.Err() == nil:
-			return safety{}, err
+			return outcome{}, err
 		case err == nil && result.Safe:
 			result.Seconds = took.Seconds()
 			return result, nil
@@ -86,7 +87,7 @@ func poll(ctx context.Context, limit time.Duration, check func(context.Context) 
 			show(waiting)
 		}
 		if !sleep.For(ctx, remote.PollEvery) {
-			return safety{}, timedOut(ctx, limit, waiting)
+			return outcome{}, timedOut(ctx, limit, waiting)
 		}
 	}
 }
@@ -115,7 +116,7 @@ type checker struct {
 }
 
 // check checks all members once. It returns only errors that retrying cannot fix.
-func (k *checker) check(ctx context.Context) (safety, error) {
+func (k *checker) check(ctx context.Context) (outcome, error) {
 	if k.client == nil {
 		attempt, cancel := context.WithTimeout(ctx, remote.TimeoutDefault) // client.Dial would try until the deadline of the whole wait
 		c, err := k.conn.Connect(attempt)
@@ -123,36 +124,36 @@ func (k *checker) check(ctx context.Context) (safety, error) {
 		_, isRunning := errors.AsType[*unready.Error](err)
 		switch {
 		case err != nil && exit.Code(err) != exit.Network:
-			return safety{}, err
+			return outcome{}, err
 		case isRunning:
-			return safety{Waiting: display.ErrorLine(err)}, nil
+			return outcome{Waiting: display.ErrorLine(err)}, nil
 		case err != nil:
-			return safety{Waiting: "no node answers at " + k.conn.Nodes + remedy(k.conn)}, nil
+			return outcome{Waiting: "no node answers at " + k.conn.Nodes + remedy(k.conn)}, nil
 		}
 		k.client = c
 	}
 	asked := remote.AskAll[node.Status](ctx, k.client, "status", "")
 	if err := remote.PermanentError(asked); err != nil {
-		return safety{}, err
+		return outcome{}, err
 	}
 	statuses := remote.Values(asked)
 	if len(statuses) > 0 && statuses[0].Backups == 0 {
-		return safety{}, fmt.Errorf("%w: the cluster keeps no backups: start its nodes with -backups 1", errNeverSafe)
+		return outcome{}, fmt.Errorf("%w: the cluster keeps no backups: start its nodes with -backups 1", errNeverSafe)
 	}
 	return k.judge(time.Now(), statuses, remote.Silent(asked)), nil
 }
 
 // judge evaluates one round of answers. silent has the members that did not answer.
-func (k *checker) judge(now time.Time, statuses []node.Status, silent []string) safety {
-	result := safety{Members: []string{}, SetAside: asideWithoutSlots(statuses)}
+func (k *checker) judge(now time.Time, statuses []node.Status, silent []string) outcome {
+	judged := safety.Judge(statuses, silent)
+	result := outcome{Members: []string{}, SetAside: judged.SetAside}
 	for _, s := range statuses {
 		result.Members = append(result.Members, s.Node)
 	}
-	others, silentOthers := without(result.SetAside, statuses, silent)
-	for _, m := range remote.Missing(others) {
+	for _, m := range remote.Missing(judged.Others) {
 		result.Missing = append(result.Missing, m.Name)
 	}
-	result.Waiting = cmp.Or(whyUnsafe(others, silentOthers), whyAsideUnsafe(result.SetAside, statuses), k.whyMissing(now, result.Missing))
+	result.Waiting = cmp.Or(judged.Obstacle, k.whyMissing(now, result.Missing))
 	result.Safe = result.Waiting == ""
 	return result
 }
@@ -174,98 +175,7 @@ func (k *checker) close() {
 	}
 }
 
-// whyUnsafe returns the first reason why some node must not be stopped, or "" if there is none. silent has the members that
-// did not answer.
-func whyUnsafe(statuses []node.Status, silent []string) string {
-	switch {
-	case len(silent) > 0:
-		return strings.Join(silent, ", ") + ": no answer"
-	case len(statuses) == 0:
-		return "no member answers"
-	case len(statuses) == 1 && len(statuses[0].Members) == 1:
-		return statuses[0].Node + " is the only member"
-	}
-	boots := map[string]bool{}
-	for _, s := range statuses {
-		boots[s.Boot] = true
-	}
-	for _, s := range statuses {
-		if why := cmp.Or(whyMembersDiffer(s, boots), whyMajorityAtRisk(s), whyNodeUnsafe(s)); why != "" {
-			return s.Node + " " + why
-		}
-	}
-	return ""
-}
-
-// whyMembersDiffer returns "" if the node sees exactly the members that answered.
-func whyMembersDiffer(s node.Status, answered map[string]bool) string {
-	for _, m := range s.Members {
-		if !answered[m.Boot] {
-			return "sees " + m.Name + ", which has not been asked"
-		}
-	}
-	if len(s.Members) < len(answered) {
-		return fmt.Sprintf("sees %d of %s", len(s.Members), display.Count(len(answered), "member"))
-	}
-	return ""
-}
-
-// whyMajorityAtRisk returns "" unless, under guard, the remaining voters would have no majority. If all voters are present, they
-// continue after one stops gracefully.
-func whyMajorityAtRisk(s node.Status) string {
-	if s.Guard == nil {
-		return ""
-	}
-	absent := slices.DeleteFunc(slices.Clone(s.Guard.Voters), func(voter string) bool {
-		return slices.ContainsFunc(s.Members, func(m node.MemberStatus) bool { return m.Name == voter })
-	})
-	if all := len(s.Guard.Voters); len(absent) > 0 && 2*(all-len(absent)-1) <= all {
-		return fmt.Sprintf("would have no majority of %d voters after a stop, while these are missing or set aside: %s", all, strings.Join(absent, ", "))
-	}
-	return ""
-}
-
-// whyNodeUnsafe returns what is incomplete according to one node's status, or "".
-func whyNodeUnsafe(s node.Status) string {
-	// The counts below include the copies on a draining node, which may leave at its deadline before they have been replaced.
-	if s.Draining {
-		return "is still draining"
-	}
-	// They also include the copies on a member that is set aside, which are about to be dropped.
-	if name := asideIn(s); name != "" {
-		return "waits until all members have taken the slots from " + name + ", which is set aside"
-	}
-	for _, r := range []struct {
-		count      int
-		noun, what string
-	}{
-		{s.Slots.Unclaimed, "unclaimed slot", "knows %s"},
-		{s.Slots.Dead, "slot", "knows %s with a dead primary"},
-		{s.Slots.Short, "slot", "knows %s short of a backup"},
-		{s.Slots.Sole, "slot", "knows %s with a single copy"},
-		{s.Held.Holder, "slot", "holds %s whose sessions are still to be merged"},
-		{s.Held.Differing, "backup", "is repairing %s"},
-		{s.Progress.Restoring, "missing copy", "is restoring %s"},
-	} {
-		if r.count > 0 {
-			return fmt.Sprintf(r.what, display.Count(r.count, r.noun))
-		}
-	}
-	if !s.Ready {
-		return "is not ready: " + s.Reason
-	}
-	return whyDiskUnsafe(s)
-}
-
-// whyDiskUnsafe returns "" unless the node's disk may have logouts that no other member has.
-func whyDiskUnsafe(s node.Status) string {
-	if s.Store != nil && s.Store.Unread > 0 {
-		return fmt.Sprintf("has yet to read %s from its disk", display.Count(s.Store.Unread, "slot"))
-	}
-	return ""
-}
-
-func printSafety(w io.Writer, s safety) error {
+func printSafety(w io.Writer, s outcome) error {
 	notes := ""
 	if len(s.Missing) > 0 {
 		notes += "; missing: " + strings.Join(s.Missing, ", ")

@@ -37,6 +37,7 @@ func TestWhyUnsafe(t *testing.T) {
 		{"to be merged", func(s *node.Status) { s.Held.Holder = 5 }, "n2 holds 5 slots whose sessions are still to be merged"},
 		{"to be read", func(s *node.Status) { s.Store = &node.StoreStatus{Unread: 7} }, "n2 has yet to read 7 slots from its disk"},
 		{"being filled", func(s *node.Status) { s.Progress.Restoring = 6 }, "n2 is restoring 6 missing copies"},
+		{"a bad link", func(s *node.Status) { s.Members[0].Unreliable = true }, "n2 finds n1 or the link to it unreliable"},
 		{"all voters", func(s *node.Status) { s.Guard = &node.GuardStatus{Voters: []string{"n1", "n2"}} }, ""},
 		{"a bare majority", func(s *node.Status) { s.Guard = &node.GuardStatus{Voters: []string{"n1", "n2", "n3"}} },
 			"n2 would have no majority of 3 voters after a stop, while these are missing or set aside: n3"},
@@ -49,7 +50,7 @@ func TestWhyUnsafe(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			second := safeStatus("n2")
 			c.change(&second)
-			if got := whyUnsafe([]node.Status{safeStatus("n1"), second}, nil); got != c.want {
+			if got := new(checker).judge(time.Now(), []node.Status{safeStatus("n1"), second}, nil).Waiting; got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
@@ -65,7 +66,7 @@ func TestWhyUnsafe(t *testing.T) {
 		{[]node.Status{alone}, nil, "n1 is the only member"},
 		{[]node.Status{safeStatus("n1")}, []string{"n2"}, "n2: no answer"},
 	} {
-		if got := whyUnsafe(c.statuses, c.silent); got != c.want {
+		if got := new(checker).judge(time.Now(), c.statuses, c.silent).Waiting; got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
@@ -98,11 +99,11 @@ func TestWhyMissing(t *testing.T) {
 
 func TestDeadlineDoesNotBlameHealthyMembers(t *testing.T) {
 	const answerTime = 100 * time.Millisecond
-	check := func(ctx context.Context) (safety, error) {
+	check := func(ctx context.Context) (outcome, error) {
 		if !sleep.For(ctx, answerTime) {
-			return safety{Waiting: "n1, n2: no answer"}, nil
+			return outcome{Waiting: "n1, n2: no answer"}, nil
 		}
-		return safety{Waiting: "n2 is still draining"}, nil
+		return outcome{Waiting: "n2 is still draining"}, nil
 	}
 	for _, c := range []struct {
 		when  string

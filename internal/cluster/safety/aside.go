@@ -1,9 +1,9 @@
-package waitsafe
+package safety
 
 import (
 	"slices"
 
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/internal/text/plural"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -52,10 +52,18 @@ func whyAsideUnsafe(name string, statuses []node.Status) string {
 	}
 	s := statuses[i]
 	if held := s.Held.Primary + s.Held.Backup + s.Held.Holder; held > 0 {
-		return name + " is set aside, but still holds " + display.Count(held, "slot")
+		return name + " is set aside, but still holds " + plural.Count(held, "slot")
 	}
 	if why := whyDiskUnsafe(s); why != "" {
 		return name + " " + why
 	}
 	return ""
+}
+
+// whyAsideNeeded returns "" unless a stop would bring the named member back. It takes two healthy members to keep one aside.
+func whyAsideNeeded(name string, others int) string {
+	if name == "" || others > 2 {
+		return ""
+	}
+	return name + " is set aside, and would get slots again if another member stopped: repair or stop " + name + " first"
 }
