@@ -12,6 +12,10 @@ import (
 // idsMax is how many ids of one request are looked up.
 const idsMax = 8
 
+// errAwaited fails a request whose session may be on members that have only just fallen silent. A new session would replace the visitor's
+// cookie for good. A login or a logout does that on purpose, so both clear this error.
+var errAwaited = fmt.Errorf("%w: %w", replica.ErrUnavailable, ErrPartial)
+
 // found is the result of looking up the ids of a request.
 type found struct {
 	id      string // id identifies the session.
@@ -19,6 +23,8 @@ type found struct {
 	session *replica.Session
 	err     error    // err says why there is no session.
 	unseen  []string // unseen lists the ids that may exist across a network partition, if there is no session.
+
+	isAwaited bool // isAwaited is replica.Result.Awaited for one of those ids.
 
 	unstored bool // unstored means that session is a deferred copy, which the store does not have.
 }
@@ -40,6 +46,7 @@ func (m *Manager) find(ctx context.Context, ids []string, peek bool) (first foun
 			renewed = append(renewed, id)
 		} else if res.Partial {
 			first.unseen = append(first.unseen, id)
+			first.isAwaited = first.isAwaited || res.Awaited && !errors.Is(err, replica.ErrExpired)
 		}
 	}
 	for _, id := range renewed {
@@ -69,6 +76,9 @@ func (st *sessionState) loaded(f found) error {
 	switch {
 	case replica.Gone(f.err):
 		st.id, st.missing, st.unseen = "", f.err, f.unseen
+		if f.isAwaited {
+			return errAwaited
+		}
 	case f.err != nil:
 		return fmt.Errorf("load session %s: %w", replica.ShortID(f.id), f.err)
 	default:

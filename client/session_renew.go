@@ -23,7 +23,7 @@ func (s *Session) RenewID() error {
 	if s == nil {
 		return ErrNotWrapped
 	}
-	if err := s.ensureLoaded(); err != nil {
+	if err := s.ensureLoaded(); err != nil && err != errAwaited {
 		return err
 	}
 	s.mu.Lock()
@@ -32,6 +32,7 @@ func (s *Session) RenewID() error {
 	if err := st.phase.closed(); err != nil {
 		return err
 	}
+	st.err = nil
 	st.pending.renew = st.id != ""
 	if !st.discarded {
 		st.toDestroy, st.unseen = append(st.toDestroy, st.unseen...), nil

@@ -170,7 +170,11 @@ func (s *Session) reload(ctx context.Context) error {
 	switch {
 	case st.generation != generation: // another goroutine destroyed it
 	case first:
-		return st.loaded(f)
+		err = st.loaded(f)
+		if err == errAwaited { // The id is gone, so no later use of the session would load it again.
+			st.err = err
+		}
+		return err
 	case replica.Gone(err):
 		return fmt.Errorf("load session %s: %w: %w", replica.ShortID(id), ErrEndedMeanwhile, err)
 	case err != nil:

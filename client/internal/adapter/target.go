@@ -40,7 +40,7 @@ func (t Target) Checked() (Target, error) {
 type Found struct {
 	Session *replica.Session // Session is nil if there is none. It must not be modified.
 	Unseen  bool             // Unseen means that there is none, but the other side of a network partition may hold it.
-	lost    bool             // lost means that Unseen is set and all of the slot's replicas are on that side.
+	lost    bool             // lost means that Unseen is set and that side is likely to hold it.
 }
 
 // Load is Look as the adapters of v0.2 call it. They are separate modules and may be built against this version.
@@ -62,7 +62,7 @@ func (t Target) load(ctx context.Context, l *replica.Load) (Found, error) {
 	case errors.Is(err, replica.ErrDestroyed):
 		return Found{}, nil
 	case errors.Is(err, replica.ErrNotFound):
-		return Found{Unseen: res.Partial, lost: res.Emptied && !errors.Is(err, replica.ErrExpired)}, nil
+		return Found{Unseen: res.Partial, lost: (res.Emptied || res.Awaited) && !errors.Is(err, replica.ErrExpired)}, nil
 	}
 	return Found{Session: res.Session}, err
 }
