@@ -1,7 +1,7 @@
 # The static checks, and the tests that need only Go.
 
 .PHONY: static format vet modules vuln lint lint-main lint-nested imports cross race race-in-process race-processes simulation-test process-test slow-test
-.PHONY: test-all suite-times test-packages splits scorecard hundred replay fuzz cover
+.PHONY: test-all suite-times test-packages splits scorecard cells hundred replay fuzz cover
 
 bin/adapters.work: MODULES = $(ADAPTERS)
 bin/nested.work: MODULES = $(NESTED)
@@ -105,7 +105,10 @@ splits: ## run whole nodes through every kind of network partition, for hours of
 	NODE_SPLITS=long $(GO) test ./node -run '^TestSplits$$' -v -timeout 60m
 
 scorecard: ## make one node ill in many ways, in virtual time, and check that the cluster does as well as if it were dead; three minutes
-	GOGC=400 $(GO) test ./internal/harness/scorecard -v -cpu 1 -timeout 60m -full $(ARGS)
+	GOGC=400 $(GO) test ./internal/harness/scorecard -v -cpu 1 -timeout 60m -run '^TestScorecard$$' -full $(ARGS)
+
+cells: ## draw SEEDS=1000 clusters and troubles from SEED=1 on, and check that each costs nothing once it has ended; two seconds each
+	SIM_FIRST=$(SEED) SIM_SEEDS=$(SEEDS) GOGC=400 $(GO) test ./internal/harness/scorecard -v -cpu 1 -timeout 0 -run '^TestDrawnCells$$' -full $(ARGS)
 
 hundred: ## measure idle traffic and failover time with ten and NODES=100 nodes in virtual time; three minutes
 	$(GO) test ./node -run '^TestLargeCluster$$' -v -count 1 -timeout 60m -nodes $(NODES)

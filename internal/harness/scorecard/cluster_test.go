@@ -20,13 +20,14 @@ import (
 // cluster is the nodes of one cell. The node with the index 0 is n1, which falls ill.
 type cluster struct {
 	*testcluster.Network
-	t       *testing.T
-	setup   setup
-	addrs   []string
-	disks   []*storetest.Memory
-	logs    []*journal // logs has one for each node.
-	log     *journal   // log has the lines of all nodes and of the site.
-	illTill time.Time
+	t        *testing.T
+	setup    setup
+	addrs    []string
+	disks    []*storetest.Memory
+	logs     []*journal // logs has one for each node.
+	log      *journal   // log has the lines of all nodes and of the site.
+	machines []*machine
+	illTill  time.Time
 
 	mu        sync.Mutex          // mu guards the rest.
 	nodes     []*testcluster.Node // nodes has nil for one that is dead.
@@ -39,6 +40,11 @@ type setup struct {
 	backups  int
 	split    string
 	hasDisks bool
+
+	zones        int  // zones is how many zones the nodes are dealt to in turn, or zero.
+	slots        int  // slots is zero for the product's default.
+	isEmbedded   bool // isEmbedded means that each node's process has its own copy of the site.
+	profileBytes int  // profileBytes is the size of a session. The default is 1,000.
 }
 
 func (s setup) String() string {
@@ -52,6 +58,23 @@ func (s setup) String() string {
 	return strings.TrimSpace(text)
 }
 
+func (s setup) zoneOf(i int) string {
+	if s.zones == 0 {
+		return ""
+	}
+	return fmt.Sprint("z", i%s.zones+1)
+}
+
+// nodesIn returns the indexes of the nodes in a zone.
+func (s setup) nodesIn(zone string) (all []int) {
+	for i := range s.nodes {
+		if s.zoneOf(i) == zone {
+			all = append(all, i)
+		}
+	}
+	return all
+}
+
 func host(i int) string { return fmt.Sprint("10.0.0.", i+1) }
 func name(i int) string { return fmt.Sprint("n", i+1) }
 
@@ -62,6 +85,7 @@ func startCluster(t *testing.T, s setup, log *journal) *cluster {
 	for i := range s.nodes {
 		c.addrs = append(c.addrs, host(i)+":7946")
 		c.disks = append(c.disks, storetest.NewMemory())
+		c.machines = append(c.machines, &machine{clock: node.SteadyClock()})
 		c.logs = append(c.logs, &journal{})
 	}
 	for i := range s.nodes {
@@ -78,7 +102,8 @@ func startCluster(t *testing.T, s setup, log *journal) *cluster {
 
 func (c *cluster) start(i int) {
 	conf := c.NodeConfig(name(i), c.addrs[i], c.addrs...)
-	conf.Slots = 0 // This selects the product's default, which is more than other tests use.
+	conf.Slots, conf.Zone = c.setup.slots, c.setup.zoneOf(i)
+	conf.Clock, conf.PacketConn = c.machines[i].now, shapedConn{conf.PacketConn, c.machines[i]}
 	conf.Backups, conf.Split = c.setup.backups, c.setup.split
 	conf.Log = slog.New(slog.NewTextHandler(io.MultiWriter(c.logs[i], c.log), nil)).With("at", name(i))
 	if c.setup.hasDisks {
@@ -96,6 +121,34 @@ func (c *cluster) kill(i int) {
 	c.nodes[i] = nil
 	c.mu.Unlock()
 	killed.Kill()
+}
+
+// restart takes a node out of the load balancer, stops it gracefully, and starts it again.
+func (c *cluster) restart(i int) {
+	c.mu.Lock()
+	stopped := c.nodes[i]
+	c.nodes[i] = nil
+	c.mu.Unlock()
+	stopped.Leave()
+	<-stopped.Done
+	stopped.Kill()
+	time.Sleep(time.Second)
+	c.start(i)
+}
+
+// nodeAt returns nil for a node that is dead.
+func (c *cluster) nodeAt(i int) *testcluster.Node {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.nodes[i]
+}
+
+// isolate pulls the cables of some nodes, so that no visitor reaches their machines either.
+func (c *cluster) isolate(nodes ...int) {
+	for _, i := range nodes {
+		c.machines[i].isUnreachable.Store(true)
+		c.Isolate(host(i))
+	}
 }
 
 // suspect stops counting a node as healthy.
@@ -116,16 +169,24 @@ func (c *cluster) mend() {
 	c.Heal()
 	c.SetLatency(simnet.Any, simnet.Any, 200*time.Microsecond, 0)
 	c.SetLoss(simnet.Any, simnet.Any, 0)
+	for _, m := range c.machines {
+		m.mend()
+	}
 	if c.nodes[0] == nil {
 		c.start(0)
 	}
 }
 
 // otherStatuses returns the statuses of the running nodes other than n1.
-func (c *cluster) otherStatuses() (all []node.Status) {
+func (c *cluster) otherStatuses() []node.Status {
+	return slices.DeleteFunc(c.statuses(), func(s node.Status) bool { return s.Node == name(0) })
+}
+
+// statuses returns the statuses of the running nodes.
+func (c *cluster) statuses() (all []node.Status) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, n := range c.nodes[1:] {
+	for _, n := range c.nodes {
 		if n != nil {
 			all = append(all, n.Status())
 		}
@@ -173,4 +234,15 @@ func (j *journal) String() string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.text.String()
+}
+
+// logOnFailure returns a journal that is printed if the test fails.
+func logOnFailure(t *testing.T) *journal {
+	log := &journal{}
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log("\n" + log.String())
+		}
+	})
+	return log
 }

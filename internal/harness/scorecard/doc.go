@@ -1,4 +1,5 @@
-// Package scorecard tests that one ill node is no worse than a dead one (G13). It has only tests.
+// Package scorecard tests that one ill node is no worse than a dead one (G13), and that a trouble costs nothing once it has ended.
+// It has only tests.
 //
 // Each cell of the scorecard runs whole nodes and a site with the Go client in virtual time, with default settings and 50 requests a second.
 // The node n1 falls ill, and the cell checks what the visitors, the logs and the status show. Runs do not repeat exactly, so a cell that
@@ -13,4 +14,12 @@
 //	aside     when all healthy nodes had set n1 aside for good
 //	named     when all healthy nodes warned of n1 for good
 //	held      the copies that n1 had at the end of the illness
+//
+// `make cells` draws a cluster, a trouble and a next step from each seed, and takes that step as soon as the status calls it safe. The seed
+// fixes the cell, but not its history. Each error begins with the promise that is broken:
+//
+//	silence   No answer lacks a live session or an acknowledged write.
+//	safe      After the step, requests fail for no longer than a failover.
+//	recovery  At most 1.5 times the missing data is copied, and no healthy node is evicted meanwhile.
+//	the end   Ten seconds after the trouble, no request fails, the nodes are ready, and no warning claims a loss.
 package scorecard

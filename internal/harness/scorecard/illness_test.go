@@ -66,6 +66,15 @@ func (i illness) thenSecondDies() illness {
 	}}
 }
 
+// thenDies kills n1 at the end of its illness, which loses the sessions of which it has the only copies.
+func (i illness) thenDies() illness {
+	return illness{i.name + ", and dies", func(c *cluster) {
+		i.run(c)
+		time.Sleep(time.Until(c.illTill))
+		c.kill(0)
+	}}
+}
+
 // delay gives the links between n1 and another host a round trip, to which jitter adds up to a fifth.
 func (c *cluster) delay(other string, roundTrip time.Duration) {
 	c.SetLatency(host(0), other, roundTrip/2, roundTrip/10)

@@ -48,6 +48,15 @@ func keepsSlots(t *testing.T, s score) {
 	}
 }
 
+// asIfCut is the promise for one slow link.
+func asIfCut(t *testing.T, s score) {
+	harmsNobody(t, s)
+	servesAll(t, s)
+	if !strings.Contains(s.warnings["member-kept"], "no two members agree") {
+		t.Errorf("no status says why n1 is not set aside: %q", s.warnings)
+	}
+}
+
 // leftToOperator is the promise for an illness without a second witness. Requests may fail, and the status says which member to stop.
 func leftToOperator(t *testing.T, s score) {
 	harmsNobody(t, s)

@@ -50,8 +50,9 @@ func otherCells() (all []cell) {
 	add(setup{nodes: 5, backups: 2}, asIfDead, slow(300), flapping(700, 1500))
 	add(setup{nodes: 3, hasDisks: true}, asIfDead, slow(300), crashing(100, 3000))
 	add(setup{nodes: 5}, keepsSlots, slow(150))
+	add(setup{nodes: 3}, asIfCut, slowLink)
 	add(setup{nodes: 2}, leftToOperator, slow(300))
-	add(setup{nodes: 3}, leftToOperator, slowLink, slow(300).thenSecondDies())
+	add(setup{nodes: 3}, leftToOperator, slow(300).thenSecondDies())
 	// This illness outlasts the minute for which a witness remembers a lapse.
 	return append(all, cell{setup: setup{nodes: 3}, illness: slow(400), promise: asIfDead, lasts: 90 * time.Second})
 }
@@ -86,12 +87,7 @@ func TestScorecard(t *testing.T) {
 
 // run measures a cell and checks its promise.
 func run(t *testing.T, c cell) (s score) {
-	log := &journal{}
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Log("\n" + log.String())
-		}
-	})
+	log := logOnFailure(t)
 	synctest.Test(t, func(t *testing.T) { s = measure(t, c, log) })
 	c.promise(t, s)
 	return s

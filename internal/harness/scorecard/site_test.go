@@ -1,6 +1,7 @@
 package scorecard
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -18,6 +19,7 @@ import (
 )
 
 const (
+	siteHost     = "10.0.1.1"
 	visitors     = 400
 	requestEvery = 20 * time.Millisecond
 	loginEvery   = 25 // One request in so many is the login of a new visitor.
@@ -25,7 +27,8 @@ const (
 
 // site is an application that counts each visitor's writes in the session, and the visitors who check that count.
 type site struct {
-	handler http.Handler
+	cluster *cluster
+	remote  http.Handler // remote is nil if the nodes are embedded.
 	log     *slog.Logger
 
 	mu       sync.Mutex // mu guards the rest.
@@ -44,22 +47,23 @@ type request struct {
 	took     time.Duration
 	isFailed bool
 	isWrong  bool // isWrong means that the answer lacked the session or an acknowledged write.
+
+	isMissing      bool // isMissing means that it lacked the session.
+	hasServerEnded bool
 }
 
 // startSite connects a site to the cluster, and logs its visitors in.
 func startSite(c *cluster) *site {
-	s := &site{log: slog.New(slog.NewTextHandler(c.log, nil)).With("at", "site")}
-	conf := client.Config{Nodes: c.addrs, PacketConn: c.Socket("10.0.1.1:0"), Resolve: testcluster.Resolve, Log: s.log}
-	store, err := client.Dial(c.t.Context(), conf)
-	if err != nil {
-		c.t.Fatal(err)
+	s := &site{cluster: c, log: slog.New(slog.NewTextHandler(c.log, nil)).With("at", "site")}
+	if !c.setup.isEmbedded {
+		conf := client.Config{Nodes: c.addrs, PacketConn: c.Socket(siteHost + ":0"), Resolve: testcluster.Resolve, Log: s.log}
+		store, err := client.Dial(c.t.Context(), conf)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		c.t.Cleanup(func() { _ = store.Close() }) // No request is under way.
+		s.remote = s.handlerOn(store)
 	}
-	c.t.Cleanup(func() { _ = store.Close() }) // No request is under way.
-	sessions, err := client.ManagerConfig{Store: store, Log: s.log, OnError: s.refuse}.Build()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	s.handler = sessions.Wrap(http.HandlerFunc(serve))
 	for range visitors {
 		s.visit(&visitor{}, "/login")
 	}
@@ -69,13 +73,47 @@ func startSite(c *cluster) *site {
 	return s
 }
 
+func (s *site) handlerOn(store client.Store) http.Handler {
+	sessions, err := client.ManagerConfig{Store: store, Log: s.log, OnError: s.refuse}.Build()
+	if err != nil {
+		panic(err) // The configuration is constant.
+	}
+	return sessions.Wrap(http.HandlerFunc(s.serve))
+}
+
+// balance sends a request to the site. With embedded nodes it is a load balancer, which picks any server that is reachable and ready. It
+// reports whether that server has ended or was stopped meanwhile.
+func (s *site) balance(out *httptest.ResponseRecorder, in *http.Request) (hasServerEnded bool) {
+	if s.remote != nil {
+		s.remote.ServeHTTP(out, in)
+		return false
+	}
+	c := s.cluster
+	for _, i := range rand.Perm(c.setup.nodes) {
+		n := c.nodeAt(i)
+		if n == nil || c.machines[i].isUnreachable.Load() {
+			continue
+		}
+		if isReady, _ := n.Ready(); !isReady {
+			continue
+		}
+		s.handlerOn(n.Node).ServeHTTP(out, in)
+		if c.machines[i].isUnreachable.Load() {
+			out.Code = http.StatusGatewayTimeout
+		}
+		return c.nodeAt(i) != n
+	}
+	out.Code = http.StatusBadGateway
+	return false
+}
+
 // serve answers with the session's count, which is zero if the session is missing.
-func serve(w http.ResponseWriter, r *http.Request) {
+func (s *site) serve(w http.ResponseWriter, r *http.Request) {
 	session := client.FromContext(r.Context())
 	count, _ := client.Get[int](session, "count")
 	isLogin := r.URL.Path == "/login"
 	if isLogin {
-		client.Set(session, "profile", strings.Repeat("x", 1000))
+		client.Set(session, "profile", strings.Repeat("x", cmp.Or(s.cluster.setup.profileBytes, 1000)))
 	}
 	if isLogin || r.URL.Path == "/write" && count > 0 {
 		count++
@@ -129,10 +167,11 @@ func (s *site) visit(v *visitor, path string) {
 		in.AddCookie(v.cookie)
 	}
 	r := request{began: time.Now()}
-	s.handler.ServeHTTP(out, in)
+	r.hasServerEnded = s.balance(out, in)
 	r.took, r.isFailed = time.Since(r.began), out.Code != http.StatusOK
 	if !r.isFailed {
 		r.isWrong = !s.accept(v, path, out)
+		r.isMissing = out.Body.String() == "0"
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,0 +1,122 @@
+package scorecard
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/sessnode/sessnode/node"
+)
+
+// A drawnCell is a cluster, one trouble, and the next step, which is taken as soon as the status calls it safe.
+type drawnCell struct {
+	setup   setup
+	trouble trouble
+	lasts   time.Duration
+	step    step
+	target  int // target is the index of the node that the step concerns, or of one in its zone.
+}
+
+// A trouble is an illness that may befall several nodes.
+type trouble struct {
+	illness
+	// isSteady means that the status can see the trouble at every moment, so the step may be taken while it lasts.
+	isSteady bool
+	// measuresCopies means that the trouble lasts until the copies of n1 have been made again.
+	measuresCopies bool
+}
+
+type step string
+
+const (
+	noStep   step = "nothing"
+	restart  step = "a restart"
+	kill     step = "a kill"
+	zoneLoss step = "the loss of the zone"
+)
+
+// drawnSlots is fewer than the default, because a cell's CPU time grows with it.
+const drawnSlots = 64
+
+func (d drawnCell) String() string {
+	s := d.setup
+	return fmt.Sprintf("%d nodes, %d backups, %d zones, %s, disks %t, embedded %t: %s for %v, then %s (%s)",
+		s.nodes, s.backups, s.zones, s.split, s.hasDisks, s.isEmbedded, d.trouble.name, d.lasts, d.step, name(d.target))
+}
+
+// bothSidesServe reports whether the trouble is a partition into halves under available. Each half takes over at once, so until they have
+// merged, reads may be outdated and writes may conflict (G4, G5). No session may be missing even then (G12).
+func (d drawnCell) bothSidesServe() bool {
+	isHalf := 2*len(d.setup.nodesIn("z1")) == d.setup.nodes
+	return d.trouble.name == zoneOutage.name && isHalf && d.setup.split == node.SplitAvailable
+}
+
+func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))] }
+
+func draw(seed uint64) drawnCell {
+	random := rand.New(rand.NewPCG(seed, 1))
+	s := setup{
+		nodes: 3 + random.IntN(4), backups: pick(random, 1, 1, 2), zones: pick(random, 0, 0, 2, 3), slots: drawnSlots,
+		split:    pick(random, node.SplitAvailable, node.SplitAvailable, node.SplitGuard),
+		hasDisks: pick(random, false, true), isEmbedded: pick(random, false, true),
+	}
+	unsteady := pick(random, lossy(45, 45), lossy(45, 45).thenDies(), lossy(80, 0), flapping(400, 1000), flapping(700, 1500), flapping(2000, 5000),
+		flapping(4000, 5000), crashing(100, 3000), crashing(1000, 3000))
+	troubles := []trouble{
+		steady(pick(random, dead, deaf, slow(150), slow(260), slow(340), slow(500), slowLink)),
+		{illness: unsteady}, nodeOutage, wholeOutage, stall(2 + random.IntN(s.nodes-1)), narrowKill(pick[int64](random, 5, 10, 25)),
+	}
+	steps := []step{noStep, restart, kill}
+	if s.zones > 0 {
+		troubles = append(troubles, zoneOutage, zoneOutage)
+		steps = append(steps, zoneLoss, zoneLoss)
+	}
+	return drawnCell{
+		setup: s, trouble: pick(random, troubles...), lasts: milliseconds(500 + random.IntN(pick(random, 5000, 12000, 25000))),
+		step: pick(random, steps...), target: random.IntN(s.nodes),
+	}
+}
+
+func steady(i illness) trouble { return trouble{illness: i, isSteady: true} }
+
+var (
+	nodeOutage = trouble{illness: illness{"an outage of n1", func(c *cluster) { c.isolate(0) }}}
+
+	wholeOutage = trouble{illness: illness{"an outage of the whole network", func(c *cluster) {
+		for i := range c.setup.nodes {
+			c.isolate(i)
+		}
+	}}}
+
+	// In zoneOutage, the nodes of the zone still reach each other.
+	zoneOutage = trouble{illness: illness{"an outage of z1", func(c *cluster) {
+		inside, outside := []string{}, []string{siteHost}
+		for i, m := range c.machines {
+			if c.setup.zoneOf(i) == "z1" {
+				m.isUnreachable.Store(true)
+				inside = append(inside, host(i))
+			} else {
+				outside = append(outside, host(i))
+			}
+		}
+		c.Partition(inside, outside)
+	}}}
+)
+
+func stall(nodes int) trouble {
+	return trouble{illness: illness{fmt.Sprintf("a stall of %d nodes", nodes), func(c *cluster) {
+		for i := range nodes {
+			c.machines[i].stall()
+			c.isolate(i)
+		}
+	}}}
+}
+
+func narrowKill(megabits int64) trouble {
+	return trouble{measuresCopies: true, illness: illness{fmt.Sprintf("a kill at %d Mbit/s", megabits), func(c *cluster) {
+		for _, m := range c.machines {
+			m.bitsPerSecond.Store(megabits * 1e6)
+		}
+		c.kill(0)
+	}}}
+}

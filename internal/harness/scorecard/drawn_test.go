@@ -1,0 +1,193 @@
+package scorecard
+
+import (
+	"context"
+	"flag"
+	"regexp"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/cluster/safety"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/node"
+)
+
+const (
+	pollEvery = 250 * time.Millisecond
+	// failoverMax is how long after a safe step a request may begin and still fail.
+	failoverMax = 2 * time.Second
+	// largeProfileBytes makes the copies of one node take several seconds on a narrow link.
+	largeProfileBytes = 16 << 10
+)
+
+var like = flag.String("like", "", "play only the drawn cells whose description matches this `REGEXP`")
+
+func TestDrawnCells(t *testing.T) {
+	testenv.Slow(t)
+	if !*isFull {
+		t.Skip("make cells runs these")
+	}
+	isChosen := regexp.MustCompile(*like).MatchString
+	testenv.EachSeed(t, 100, func(t *testing.T, seed uint64) {
+		d := draw(seed)
+		if !isChosen(d.String()) {
+			t.Skip()
+		}
+		play(t, d)
+	})
+}
+
+// A trial is a drawn cell that is being played. Its errors begin with the promise that is broken.
+type trial struct {
+	*cluster
+	cell drawnCell
+	site *site
+
+	wholeAt   time.Time // wholeAt is when the trouble ended.
+	steppedAt time.Time // steppedAt is when the step began, or zero.
+}
+
+func play(t *testing.T, d drawnCell) {
+	t.Log(d)
+	if d.trouble.measuresCopies {
+		d.setup.profileBytes = largeProfileBytes
+	}
+	log := logOnFailure(t)
+	synctest.Test(t, func(t *testing.T) {
+		r := &trial{cluster: startCluster(t, d.setup, log), cell: d}
+		r.site = startSite(r.cluster)
+		stopBrowsing := background.Go(context.Background(), r.site.browse)
+		r.playTrouble()
+		r.playAftermath()
+		stopBrowsing()
+		r.checkStatuses()
+		r.site.readAll()
+		r.checkRequests()
+	})
+}
+
+func (r *trial) playTrouble() {
+	r.site.log.Info("the trouble begins")
+	r.illTill = time.Now().Add(r.cell.lasts)
+	missingBytes, sentBefore := r.nodeAt(0).Status().Held.Bytes, r.sentBytes()
+	r.cell.trouble.run(r.cluster)
+	r.wait(r.cell.lasts)
+	if r.cell.trouble.measuresCopies {
+		r.checkCopying(missingBytes, sentBefore)
+	}
+	if r.cell.trouble.isSteady && r.cell.lasts > grace && r.stepIfSafe() {
+		time.Sleep(grace)
+	}
+	r.site.log.Info("the trouble ends")
+	r.mend()
+	r.wholeAt = time.Now()
+}
+
+// playAftermath takes the step at the first moment at which it is called safe, and lets the visitors browse beyond the grace.
+func (r *trial) playAftermath() {
+	for time.Since(r.wholeAt) < grace {
+		time.Sleep(pollEvery)
+		r.stepIfSafe()
+	}
+	time.Sleep(max(time.Second, time.Until(r.steppedAt.Add(grace))))
+}
+
+// stepIfSafe takes the cell's step, unless it has been taken or the status advises against it.
+func (r *trial) stepIfSafe() (isTaken bool) {
+	if r.cell.step == noStep || !r.steppedAt.IsZero() || r.nodeAt(r.cell.target) == nil {
+		return false
+	}
+	all, zone := r.statuses(), r.setup.zoneOf(r.cell.target)
+	isSafe := safety.Judge(all, nil).Obstacle == ""
+	if r.cell.step == zoneLoss { // An operator reads the table of any one node.
+		isSurvivable := func(z node.ZoneStatus) bool { return z.Zone == zone && z.Survivable }
+		isSafe = slices.ContainsFunc(all, func(s node.Status) bool { return slices.ContainsFunc(s.Zones, isSurvivable) })
+	}
+	if !isSafe {
+		return false
+	}
+	r.t.Log("the step is taken")
+	r.site.log.Info("the status calls the step safe")
+	r.steppedAt = time.Now()
+	switch r.cell.step {
+	case restart:
+		r.restart(r.cell.target)
+	case kill:
+		r.kill(r.cell.target)
+	case zoneLoss:
+		for _, i := range r.setup.nodesIn(zone) {
+			if r.nodeAt(i) != nil {
+				r.kill(i)
+			}
+		}
+	}
+	return true
+}
+
+func (r *trial) sentBytes() (sum uint64) {
+	for _, s := range r.otherStatuses() {
+		sum += s.Progress.SentBytes
+	}
+	return sum
+}
+
+// checkCopying waits until the copies of n1 have been made again, and checks what that has cost.
+func (r *trial) checkCopying(missingBytes int, sentBefore uint64) {
+	lacksCopies := func(s node.Status) bool { return heldByIll(s) > 0 || s.Slots.Short+s.Slots.Dead > 0 }
+	for began := time.Now(); slices.ContainsFunc(r.otherStatuses(), lacksCopies); time.Sleep(pollEvery) {
+		if time.Since(began) > time.Minute {
+			r.t.Error("recovery: the copies are not back after a minute")
+			break
+		}
+	}
+	if sent := r.sentBytes() - sentBefore; 2*sent > 3*uint64(missingBytes) {
+		r.t.Errorf("recovery: %d bytes were sent for %d that were missing", sent, missingBytes)
+	}
+	if ofHealthy, _ := r.removals(); ofHealthy > 0 {
+		r.t.Errorf("recovery: healthy nodes removed each other from %d slots", ofHealthy)
+	}
+}
+
+func (r *trial) checkStatuses() {
+	for _, s := range r.statuses() {
+		if !s.Ready && asideIn(s) != s.Node {
+			r.t.Errorf("the end: %s is not ready: %s", s.Node, s.Reason)
+		}
+		for i, id := range s.WarningIDs {
+			claimsLoss := id == "slots-lost" || id == "slots-outdated" || id == "writes-dropped" && !r.cell.bothSidesServe()
+			lacksSecondZone := id == "copies-in-one-zone" && asideIn(s) == ""
+			if claimsLoss || lacksSecondZone {
+				r.t.Errorf("the end: %s warns: %s", s.Node, s.Warnings[i])
+			}
+		}
+	}
+}
+
+func (r *trial) checkRequests() {
+	broken, excused := map[string]int{}, 0
+	for _, q := range r.site.requests {
+		followsStep := !r.steppedAt.IsZero() && q.began.After(r.steppedAt)
+		switch {
+		case q.isMissing:
+			broken["silence: answers that lacked a live session"]++
+		case q.isWrong && r.cell.bothSidesServe():
+			excused++
+		case q.isWrong:
+			broken["silence: answers that were outdated"]++
+		case !q.isFailed, q.hasServerEnded:
+		case followsStep && q.began.Sub(r.steppedAt) > failoverMax:
+			broken["safe: requests that failed after the failover"]++
+		case !followsStep && q.began.Sub(r.wholeAt) > grace:
+			broken["the end: requests that failed after the grace"]++
+		}
+	}
+	if excused > 0 {
+		r.t.Logf("excused: %d of %d answers were outdated, because both sides served", excused, len(r.site.requests))
+	}
+	for what, count := range broken {
+		r.t.Errorf("%s: %d", what, count)
+	}
+}

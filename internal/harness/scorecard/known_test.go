@@ -1,0 +1,43 @@
+package scorecard
+
+import (
+	"cmp"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/node"
+)
+
+// These cells could be drawn too. Each needs one rule of the product, so they are the trials of the mutants cell-*.
+
+func TestWholeNetworkFails(t *testing.T) {
+	playKnown(t, drawnCell{setup: setup{nodes: 3, isEmbedded: true}, trouble: wholeOutage, lasts: 4 * time.Second})
+}
+
+func TestEmbeddedNodeIsCutOff(t *testing.T) {
+	playKnown(t, drawnCell{setup: setup{nodes: 3, isEmbedded: true}, trouble: nodeOutage, lasts: 12 * time.Second})
+}
+
+func TestBothReplicasStall(t *testing.T) {
+	playKnown(t, drawnCell{setup: setup{nodes: 5}, trouble: stall(2), lasts: 6 * time.Second})
+}
+
+func TestZoneReturns(t *testing.T) {
+	playKnown(t, drawnCell{setup: setup{nodes: 4, zones: 2}, trouble: zoneOutage, lasts: 8 * time.Second, step: zoneLoss, target: 1})
+}
+
+func TestCopyingOverANarrowLink(t *testing.T) {
+	playKnown(t, drawnCell{setup: setup{nodes: 3}, trouble: narrowKill(5), lasts: time.Second})
+}
+
+func TestKillBesideASlowNode(t *testing.T) {
+	playKnown(t, drawnCell{setup: setup{nodes: 3}, trouble: steady(slow(340)), lasts: 15 * time.Second, step: kill, target: 1})
+}
+
+func playKnown(t *testing.T, d drawnCell) {
+	testenv.Slow(t)
+	d.setup.slots, d.setup.backups, d.setup.split = drawnSlots, 1, node.SplitAvailable
+	d.step = cmp.Or(d.step, noStep)
+	play(t, d)
+}
