@@ -52,7 +52,7 @@ func (c *Core) tickAbsence(now replica.Instant, fx *replica.Effects) {
 	case c.guardActive() || slices.ContainsFunc(a.others, canTell):
 		a.others = nil
 	case len(a.others) > 0 && !slices.ContainsFunc(a.others, mayReturn):
-		c.reportAbsence(fx)
+		c.reportAbsence(now, fx)
 		a.others = nil
 	}
 	// Half of the members are no minority here, because every silent crash of one of two nodes would count as an absence.
@@ -67,10 +67,10 @@ func (c *Core) tickAbsence(now replica.Instant, fx *replica.Effects) {
 }
 
 // reportAbsence reports the slots of which this node has a copy. A stale one counts too, because it is merged into the one that serves.
-func (c *Core) reportAbsence(fx *replica.Effects) {
+func (c *Core) reportAbsence(now replica.Instant, fx *replica.Effects) {
 	for i := range c.slots {
 		if s := &c.slots[i]; s.data.Holds() {
-			report(fx, EventOutdated, s.claim, 0, 1)
+			c.reportOutdated(now, s.claim, fx)
 		}
 	}
 }

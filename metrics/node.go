@@ -90,9 +90,9 @@ var values = []value{
 	counter("differing_copies_total", "Copies on this node that anti-entropy found to differ from the primary's.", func(m *node.Metrics) float64 { return float64(m.Differed) }),
 	counter("repairs_total", "Differing copies that this node repaired.", func(m *node.Metrics) float64 { return float64(m.Repaired) }),
 	counter("lost_slots_total", "Slots that this node restarted empty because all copies were lost.", func(m *node.Metrics) float64 { return float64(m.Lost) }),
-	gauge("emptied_slots_timestamp_seconds", "Time when this node last took over empty slots, because all copies were lost or the slots were new; 0: not since its start.", func(m *node.Metrics) float64 { return unixSeconds(m.Emptied) }),
+	gauge("emptied_slots_timestamp_seconds", "Time when this node last took over empty slots, because all copies were lost or the slots were new; 0: not since its start. Slots whose copies have returned do not count.", func(m *node.Metrics) float64 { return unixSeconds(m.Emptied) }),
 	counter("outdated_slots_total", "Slots that this node continued from a copy which may lack acknowledged commits.", func(m *node.Metrics) float64 { return float64(m.Outdated) }),
-	gauge("outdated_slots_timestamp_seconds", "Time when this node last continued a slot from such a copy; 0: not since its start.", func(m *node.Metrics) float64 { return unixSeconds(m.OutdatedAt) }),
+	gauge("outdated_slots_timestamp_seconds", "Time when this node last continued a slot from such a copy; 0: not since its start. Slots whose newer copies have returned do not count.", func(m *node.Metrics) float64 { return unixSeconds(m.OutdatedAt) }),
 	counter("revived_slots_total", "Lost slots restored from a copy that was found later.", func(m *node.Metrics) float64 { return float64(m.Revived) }),
 	counter("evicted_backups_total", "Backups that this node evicted because they were gone or did not acknowledge.", func(m *node.Metrics) float64 { return float64(m.Evicted) }),
 	counter("restored_copies_total", "Slot copies that this node re-replicated.", func(m *node.Metrics) float64 { return float64(m.Restored) }),
@@ -116,7 +116,7 @@ var (
 	zonesDesc    = describe("zone_survivable", "1 if the cluster would survive the loss of the zone, in copies, memory and votes.", "lost_zone")
 	movesDesc    = describe("moves_in_flight", "Slots that the node is re-replicating or moving.", "purpose")
 	promotedDesc = describe("promotion_silence_seconds", "How long the primary had been silent when this node took over its slot.")
-	damagedDesc  = describe("disk_damaged", "1 for each file on the disk that was found damaged, missing or foreign since the node started; 0, with an empty label, if there is none.", "file")
+	damagedDesc  = describe("disk_damaged", "1 for each file on the disk that was found damaged, missing or foreign, until an hour after the last repair; 0, with an empty label, if there is none.", "file")
 	coldDesc     = describe("disc_read_seconds", "Time that requests waited to read sessions that were on disk only.")
 )
 

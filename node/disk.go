@@ -41,6 +41,7 @@ type diskState struct {
 	setAside                  []store.Damage   // setAside is the damage of a store that did not open.
 	unreadable                map[uint32]error // unreadable says why Read failed, by slot.
 	fatal                     error            // fatal is why the node stops.
+	damage                    damageWatch
 
 	refused   error          // refused is why the store did not open. New sets it.
 	isHidden  atomic.Bool    // isHidden keeps the node out of gossip until that store is replaced.
@@ -204,6 +205,7 @@ func (n *Node) inspectStore() (pause time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.diskState.wasInspected = isFinalSave
+	n.recentDamage(n.diskState.store.Health().Repairing)
 	if more {
 		if isReady, _ := n.ready(); isReady {
 			return inspectSoon

@@ -12,7 +12,7 @@ import (
 	"github.com/sessnode/sessnode/store"
 )
 
-// DamageStatus lists the corruption found in the node's store since the node started.
+// DamageStatus lists the corruption found in the node's store since the node started, until an hour after the last repair.
 type DamageStatus struct {
 	Files     []DamagedFile `json:"files"`
 	Repairing bool          `json:"repairing,omitempty"` // Repairing means that the affected sessions have not been saved again yet.
@@ -27,6 +27,30 @@ type DamagedFile struct {
 
 // damagedFilesMax limits how many files Status lists for a store that failed to open. The log has all of them.
 const damagedFilesMax = 32
+
+// damageWatch finds out how long ago the store was last damaged or under repair.
+type damageWatch struct {
+	known  []DamagedFile
+	recent episode
+}
+
+// recentDamage returns the damage of the open store, or nil if all of it was repaired pastWarnedFor ago. Each inspection calls it too, so
+// that this time also runs while nobody asks for the status. Node.mu is held.
+func (n *Node) recentDamage(isRepairing bool) *DamageStatus {
+	found := damageStatus(slices.Concat(n.diskState.setAside, n.diskState.store.Damage()), isRepairing)
+	if found == nil {
+		return nil
+	}
+	watch, now := &n.diskState.damage, n.cfg.Clock().Mono
+	if isRepairing || !slices.Equal(watch.known, found.Files) {
+		watch.known = slices.Clone(found.Files)
+		watch.recent.add(now)
+	}
+	if watch.recent.count(now) == 0 {
+		return nil
+	}
+	return found
+}
 
 // damageStatus lists each file once, with its latest damage. After a store is set aside, new files reuse the old names.
 func damageStatus(all []store.Damage, isRepairing bool) *DamageStatus {

@@ -2,7 +2,6 @@ package node
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"time"
 
@@ -22,7 +21,7 @@ type StoreStatus struct {
 	// their disks.
 	Waiting     int           `json:"waiting,omitempty"`
 	WaitSeconds float64       `json:"wait_seconds,omitempty"`
-	Damage      *DamageStatus `json:"damage,omitempty"` // Damage is nil if none was found since the start.
+	Damage      *DamageStatus `json:"damage,omitempty"` // Damage is nil if none was found or repaired in the last hour.
 	// OldKeyBytes is the size of the files that are still encrypted with an earlier key and remain to be rewritten.
 	OldKeyBytes uint64 `json:"old_key_bytes,omitempty"`
 
@@ -57,7 +56,7 @@ func (n *Node) storeStatus() *StoreStatus {
 		UsedBytes: h.UsedBytes, FreeBytes: h.FreeBytes, Late: state.Late, Unread: state.Unread, Waiting: state.Waiting,
 		WaitSeconds: state.WaitLeft.Round(time.Second).Seconds(),
 	}
-	s.Damage, s.OldKeyBytes = damageStatus(slices.Concat(n.diskState.setAside, n.diskState.store.Damage()), h.Repairing), h.OldKeyBytes
+	s.Damage, s.OldKeyBytes = n.recentDamage(h.Repairing), h.OldKeyBytes
 	if h.Problem != nil {
 		s.Problem = h.Problem.Error()
 	}

@@ -58,16 +58,9 @@ func TestWarnings(t *testing.T) {
 		{"being restored", Status{Members: two, Backups: 1, Slots: SlotStatus{Reduced: 2, Short: 2}}, []string{
 			"2 slots have fewer copies than the live members allow: re-replication is under way, see progress",
 		}},
-		{"the rest", Status{Members: alive, MinMembers: 2, Conflicts: 3, Slots: SlotStatus{Dead: 1},
-			Events: map[string]uint64{string(failover.EventLost): 1}}, []string{
-			"1 slot was restarted empty, because no replica could be reached: partitioned nodes bring the sessions back, failed nodes do not: set -zone, or -backups 2",
+		{"the rest", Status{Members: alive, MinMembers: 2, Slots: SlotStatus{Dead: 1}}, []string{
 			"1 slot has a primary that is gone: if this lasts, start the missing members again",
 			"commits are refused: 1 of at least 2 members is alive: start the others again, or lower -min-members",
-			"writes dropped in merges after a network partition: 3: see 'sessnode conflicts'",
-		}},
-		{"outdated", Status{Members: two, Events: map[string]uint64{string(failover.EventOutdated): 2}}, []string{
-			"2 slots were continued from copies that may be outdated, so logouts and other changes may be undone: start the missing members, " +
-				"and repeat the logouts that matter",
 		}},
 		{"half upgraded", Status{Members: []MemberStatus{{Version: "v1.3.0"}, {Version: "v1.2.0"}, {}, {Version: "v1.3.0"}}}, []string{
 			"members run different versions: finish the upgrade: unknown, v1.2.0, v1.3.0",

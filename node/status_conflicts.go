@@ -41,6 +41,10 @@ type conflicts struct {
 	kept  []replica.Conflict // kept is ordered oldest first, and has no lost write twice.
 	lost  map[lostWrite]bool // lost indexes the writes of kept.
 	total uint64
+
+	// own and recent count only the conflicts that this node has found, or each rolling restart would raise the alert and the warning again.
+	own    uint64
+	recent episode
 }
 
 // lostWrite identifies a dropped write. Merges can find the same one again, because stale replicas repeat unconfirmed offers.
@@ -100,6 +104,8 @@ func (n *Node) recordConflicts(found []replica.Conflict) {
 		if !n.telemetry.conflicts.add(c) {
 			continue
 		}
+		n.telemetry.conflicts.own++
+		n.telemetry.conflicts.recent.add(n.cfg.Clock().Mono)
 		args := []any{"slot", c.Slot, "session", c.Key.String(), "lost", c.Lost.String(), "kept", c.Kept.String(), "why", c.Cause.String()}
 		if c.Attr != "" {
 			args = append(args, "attribute", redact.Tokens(c.Attr))

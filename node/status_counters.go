@@ -45,8 +45,6 @@ type counters struct {
 	copies         [copiesMax + 1]uint64          // copies counts successful commits and destroys by their number of copies.
 	forwarded      uint64                         // forwarded counts the requests that another node answered.
 	primarySilence durations                      // primarySilence records how long the former primary was silent before each promotion here.
-	emptiedAtMS    int64                          // emptiedAtMS is Metrics.Emptied as a Unix time.
-	outdatedAtMS   int64                          // outdatedAtMS is Metrics.OutdatedAt as a Unix time.
 	coldReads      durations                      // coldReads has the read times of sessions that were only on disk.
 }
 

@@ -28,10 +28,6 @@ func (n *Node) recordEvents(events []replica.Event) {
 		case failover.EventFounded:
 			n.noteBootstrap()
 			n.noteAbsentDisks()
-		case failover.EventLost, failover.EventClaimed:
-			n.telemetry.counters.emptiedAtMS = n.cfg.Clock().Wall
-		case failover.EventOutdated:
-			n.telemetry.counters.outdatedAtMS = n.cfg.Clock().Wall
 		}
 	}
 	for len(events) > 0 {

@@ -41,7 +41,8 @@ type Metrics struct {
 	Paused time.Duration
 
 	// Emptied is when this node last started slots empty, because they were new or all their replicas were gone; zero if it has not
-	// since it started. After a full cluster restart, this is when the earlier sessions were abandoned.
+	// since it started. After a full cluster restart, this is when the earlier sessions were abandoned. Emptied and OutdatedAt
+	// leave out the slots whose replicas have returned with their copies.
 	Emptied time.Time
 
 	// Outdated counts the slots that continued from a copy on this node which may have lacked acknowledged commits. OutdatedAt is when
@@ -101,13 +102,8 @@ func (n *Node) Metrics() Metrics {
 	m.Repaired, m.Differed = n.telemetry.events[replica.EventRepaired], n.telemetry.events[replica.EventDiffers]
 	m.Expired = n.telemetry.events[replica.EventExpired]
 	m.Pauses, m.Paused = n.telemetry.pauses.count, n.telemetry.pauses.total
-	if n.telemetry.counters.emptiedAtMS != 0 {
-		m.Emptied = timeOf(n.telemetry.counters.emptiedAtMS)
-	}
 	m.Outdated = n.telemetry.events[failover.EventOutdated]
-	if m.Outdated > 0 {
-		m.OutdatedAt = timeOf(n.telemetry.counters.outdatedAtMS)
-	}
+	n.addLossTimes(&m)
 	return m
 }
 

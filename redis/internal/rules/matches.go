@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/sessnode/sessnode/internal/redis/rulereport"
 	"github.com/sessnode/sessnode/internal/warning"
@@ -34,8 +35,9 @@ type libraryMatches struct {
 	isMatched          atomic.Bool
 	sessions, withUser atomic.Uint64
 	// stray is a shortened key that has the library's prefix, but is a session only under a default rule.
-	stray atomic.Pointer[string]
-	users userSearch
+	stray   atomic.Pointer[string]
+	strayAt atomic.Int64 // strayAt is the Unix time at which the last such key was created.
+	users   userSearch
 
 	mu    sync.Mutex // mu guards rules.
 	rules []string
@@ -140,9 +142,13 @@ func (a *Advisor) noteStray(app *matches, key string) {
 		return
 	}
 	for _, keys := range a.rules.libraryKeys {
-		stray := &app.libraries[keys.useIndex].stray
-		if stray.Load() == nil && keys.use.Prefix != "" && keys.prefixed.Matches(key) {
-			stray.Store(new(exampleOf(key)))
+		if keys.use.Prefix == "" || !keys.prefixed.Matches(key) {
+			continue
+		}
+		m := &app.libraries[keys.useIndex]
+		m.strayAt.Store(time.Now().Unix())
+		if m.stray.Load() == nil {
+			m.stray.Store(new(exampleOf(key)))
 		}
 	}
 }
@@ -154,7 +160,8 @@ func (a *Advisor) unmatchedWarnings() (all []warning.Warning) {
 		for i, use := range a.rules.Uses {
 			m := &apps[name].libraries[i]
 			stray := m.stray.Load()
-			if stray == nil || m.isMatched.Load() {
+			hasEnded := time.Since(time.Unix(m.strayAt.Load(), 0)) >= loginWarnPeriod
+			if stray == nil || hasEnded || m.isMatched.Load() {
 				continue
 			}
 			library := use.String()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/sessnode/sessnode/internal/redis/libraries"
 	"github.com/sessnode/sessnode/internal/text/usertext"
@@ -16,12 +17,12 @@ import (
 // placesMax bounds the applications and sites whose logins are compared. Those of further ones raise no warning.
 const placesMax = 1024
 
-// mixedSites remembers where the first login of each application was, until another comes from elsewhere.
+// mixedSites remembers where the last login of each application was, and warns when the next one comes from elsewhere.
 type mixedSites struct {
-	mu    sync.Mutex // mu guards the fields below.
-	first map[userScope]place
-	// raised is nil until there is a warning. That lasts as long as the server runs, because only a change of the rules removes its cause.
-	raised *warning.Warning
+	mu      sync.Mutex // mu guards the fields below.
+	last    map[userScope]place
+	raised  warning.Warning
+	mixedAt time.Time // mixedAt is when a login last came from elsewhere.
 }
 
 // userScope is the keys among which a name means one user.
@@ -55,29 +56,34 @@ func (a *Advisor) noteSite(app string, database int, key string) {
 func (m *mixedSites) add(scope userScope, p place) (w warning.Warning, isNew bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.first == nil {
-		m.first = map[userScope]place{}
+	if m.last == nil {
+		m.last = map[userScope]place{}
 	}
-	first, isKnown := m.first[scope]
-	switch {
-	case m.raised != nil:
-	case !isKnown && len(m.first) < placesMax:
-		p.prefix, p.pattern = strings.Clone(p.prefix), strings.Clone(p.pattern)
-		m.first[scope] = p
-	case isKnown && (first.database != p.database || first.prefix != p.prefix):
-		m.raised = new(mixedSitesWarning(scope.app, first, p))
-		return *m.raised, true
+	last, isKnown := m.last[scope]
+	isSame := isKnown && last.database == p.database && last.prefix == p.prefix
+	lacksRoom := !isKnown && len(m.last) >= placesMax
+	if isSame || lacksRoom {
+		return warning.Warning{}, false
 	}
-	return warning.Warning{}, false
+	m.last[scope] = place{p.database, strings.Clone(p.prefix), strings.Clone(p.pattern)}
+	if !isKnown {
+		return warning.Warning{}, false
+	}
+	isNew = time.Since(m.mixedAt) >= loginWarnPeriod
+	if isNew {
+		m.raised = mixedSitesWarning(scope.app, last, p)
+	}
+	m.mixedAt = time.Now()
+	return m.raised, isNew
 }
 
 func (m *mixedSites) warnings() []warning.Warning {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.raised == nil {
+	if time.Since(m.mixedAt) >= loginWarnPeriod {
 		return nil
 	}
-	return []warning.Warning{*m.raised}
+	return []warning.Warning{m.raised}
 }
 
 // mixedSitesWarning has as many details as fit into WarningBytesMax.

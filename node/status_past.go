@@ -1,0 +1,57 @@
+package node
+
+import (
+	"time"
+
+	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/warning"
+)
+
+// pastWarnedFor is how long the status warns of an event that is over. The log and the counters keep it for longer.
+const pastWarnedFor = time.Hour
+
+// episode counts events that follow each other within pastWarnedFor. Its times are values of Instant.Mono.
+type episode struct {
+	events uint64
+	endsAt time.Duration
+}
+
+func (e *episode) add(now time.Duration) {
+	e.events = e.count(now) + 1
+	e.endsAt = now + pastWarnedFor
+}
+
+// count returns zero once the episode has ended.
+func (e *episode) count(now time.Duration) uint64 {
+	if now >= e.endsAt {
+		return 0
+	}
+	return e.events
+}
+
+// lossWarnings returns the warnings about slots and writes that this node has recently given up. Node.mu is held.
+func (n *Node) lossWarnings() (all []warning.Warning) {
+	now := n.cfg.Clock().Mono
+	if slots, _ := n.core.Losses(failover.EventLost, now-pastWarnedFor); slots > 0 {
+		all = append(all, warning.SlotsLost.With(slotsWere(slots)))
+	}
+	if slots, _ := n.core.Losses(failover.EventOutdated, now-pastWarnedFor); slots > 0 {
+		all = append(all, warning.SlotsOutdated.With(slotsWere(slots)))
+	}
+	if writes := n.telemetry.conflicts.recent.count(now); writes > 0 {
+		all = append(all, warning.WritesDropped.With(writes))
+	}
+	return all
+}
+
+// addLossTimes sets the times on which the alerts about lost and outdated slots depend. Node.mu is held.
+func (n *Node) addLossTimes(m *Metrics) {
+	_, lostMS := n.core.Losses(failover.EventLost, 0)
+	_, claimedMS := n.core.Losses(failover.EventClaimed, 0)
+	if ms := max(lostMS, claimedMS); ms != 0 {
+		m.Emptied = timeOf(ms)
+	}
+	if _, ms := n.core.Losses(failover.EventOutdated, 0); ms != 0 {
+		m.OutdatedAt = timeOf(ms)
+	}
+}
