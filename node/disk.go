@@ -42,6 +42,7 @@ type diskState struct {
 	unreadable                map[uint32]error // unreadable says why Read failed, by slot.
 	fatal                     error            // fatal is why the node stops.
 	damage                    damageWatch
+	slow                      slowWrites
 
 	refused   error          // refused is why the store did not open. New sets it.
 	isHidden  atomic.Bool    // isHidden keeps the node out of gossip until that store is replaced.
@@ -173,8 +174,10 @@ func (n *Node) writeStore() {
 		if isFinalSave {
 			n.inspectStore()
 		}
+		began := n.cfg.Clock().Mono
 		err := n.writeSaves(saves, members)
 		if err == nil {
+			n.noteWriteTime(began)
 			err = n.compactStore()
 		}
 		for rewrite := (*store.RewriteError)(nil); errors.As(err, &rewrite); {

@@ -88,3 +88,23 @@ func TestWritesAfterARewritingLogoutDoNotWait(t *testing.T) {
 		}
 	}
 }
+
+// Neither a slow network nor a silent backup counts as a slow disk.
+func TestLogoutGivesUpOnlyOnASlowDisk(t *testing.T) {
+	r := newDiskRig(t)
+	pass := func(d time.Duration) {
+		r.advance(d)
+		r.step(1, func(s *Slot, fx *Effects) { s.Tick(r.now, fx) })
+	}
+	logout := r.send(removeUser())
+	pass(2 * storeLateAfter)
+	r.sync(1)
+	pass(storeLateAfter / 2)
+	r.run()
+	r.pending(logout)
+	pass(storeLateAfter)
+	r.pending(logout)
+	r.run()
+	pass(time.Millisecond)
+	r.wantStatus(logout, StatusOK)
+}

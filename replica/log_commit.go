@@ -37,7 +37,7 @@ func (s *Slot) completeEntries(fx *Effects) {
 		copies := s.copyCount(item.entry.Seq)
 		isDurable := copies-1 >= min(item.backupsNeeded, s.backupCount()) &&
 			item.isFirstPending() &&
-			(!item.waitsForStores || s.isStored(item.entry.Seq)) &&
+			(!item.waitsForStores || s.isStored(item.entry.Seq) || s.areStoresOverdue(item)) &&
 			!s.awaitsFollower(item.entry.Seq)
 		if !isDurable {
 			continue

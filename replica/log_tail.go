@@ -3,6 +3,7 @@ package replica
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
 )
@@ -28,7 +29,8 @@ type logEntry struct {
 
 	waitsForStores bool // waitsForStores means that the entry completes only when the stores of all replicas have it.
 	expires        bool
-	expiringBytes  int // expiringBytes is what the entry counts for in Upkeep.expiringBytes.
+	storesDueAt    time.Duration // storesDueAt is the Instant.Mono at which a logout stops waiting for stores, or zero.
+	expiringBytes  int           // expiringBytes is what the entry counts for in Upkeep.expiringBytes.
 
 	// These arrays back the slices above in the usual case of one element, which saves allocations.
 	partRoom    [1]Part
