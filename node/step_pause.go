@@ -3,6 +3,7 @@ package node
 import (
 	"time"
 
+	"github.com/sessnode/sessnode/internal/warning"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -34,5 +35,5 @@ func (n *Node) notePause(now replica.Instant) {
 	n.log.Warn("this node was paused: a pause as long as the lease can cause a failover",
 		"at_least_ms", least.Milliseconds(), "at_most_ms", most.Milliseconds(), "lease_ms", n.cfg.Lease.Milliseconds(), "pauses", p.count,
 		"likely", "an exhausted CPU quota, an overloaded or swapping machine, a suspended or migrated virtual machine",
-		"remedy", "remove the cause, or set a longer -lease on all nodes")
+		"remedy", "remove the cause, or set a longer -lease on all nodes; "+warning.ChangeStopsAll)
 }

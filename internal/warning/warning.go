@@ -10,6 +10,9 @@ import (
 // runbooksPage has a section for each runbook.
 const runbooksPage = "docs/operations/runbooks.md"
 
+// ChangeStopsAll belongs to any advice about a setting that a rolling restart cannot change.
+const ChangeStopsAll = "such a change means stopping all nodes, which ends the sessions without -disk"
+
 // Warning is a problem that needs an operator.
 type Warning struct {
 	ID   string // ID is the id of its Kind, or empty for a text that this package does not declare.

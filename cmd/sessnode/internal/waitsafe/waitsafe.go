@@ -18,6 +18,7 @@ import (
 	"github.com/sessnode/sessnode/internal/cluster/safety"
 	"github.com/sessnode/sessnode/internal/cluster/unready"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/internal/warning"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -138,7 +139,7 @@ func (k *checker) check(ctx context.Context) (outcome, error) {
 	}
 	statuses := remote.Values(asked)
 	if len(statuses) > 0 && statuses[0].Backups == 0 {
-		return outcome{}, fmt.Errorf("%w: the cluster keeps no backups: start its nodes with -backups 1", errNeverSafe)
+		return outcome{}, fmt.Errorf("%w: the cluster keeps no backups: start its nodes with -backups 1; %s", errNeverSafe, warning.ChangeStopsAll)
 	}
 	return k.judge(time.Now(), statuses, remote.Silent(asked)), nil
 }
