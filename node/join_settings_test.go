@@ -39,7 +39,7 @@ func TestNewcomersMustAgree(t *testing.T) {
 	}
 }
 
-// A cluster grows by members that expect more. They are admitted, and every status shows the difference.
+// A cluster grows by members that expect more. They are admitted, and no status warns of that.
 func TestClusterGrows(t *testing.T) {
 	runCluster(t, 2, nil, func(c *cluster) {
 		c.wait(5 * time.Second)
@@ -47,7 +47,7 @@ func TestClusterGrows(t *testing.T) {
 		c.start(2, func(cfg *node.Config) { cfg.Expect = 3 })
 		c.wait(20 * time.Second)
 		for _, m := range c.nodes {
-			if s := m.node.Status(); !strings.Contains(strings.Join(s.Warnings, "; "), "differ in -expect") {
+			if s := m.node.Status(); len(s.Warnings) > 0 {
 				t.Errorf("%s warns %q", s.Node, s.Warnings)
 			}
 		}

@@ -346,6 +346,7 @@ func TestRisksOfMergingEndWithTheirRemedy(t *testing.T) {
 		{"merge:cart=sess:*", "express,phpredis", ""},
 		{"stamps,user:id", "fastify,hapi", ""},
 		{"stamps,user:id=sess:*", "fastify,hapi", lacksUser},
+		{"stamps", "fastify=sess:,express", "user:PATH=PREFIX_OF_THIS_SITE_ALONE*"},
 		{"stamps", "fastify=shop[12]:", "user:PATH=shop[12]:*"},
 		{"stamps,user:id=shop[12]:*", "fastify=shop[12]:", ""},
 	} {

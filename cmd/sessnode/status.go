@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync"
 	"time"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
@@ -36,7 +35,8 @@ func statusCommand(std *display.Streams) *ffcli.Command {
 		ShortHelp:  "show the cluster as one node sees it: members, slots, missing copies",
 		LongHelp: `The command needs the cluster key; a client key is not enough. Flags may also be given as SESSNODE_NODE and so on.
 
-The first line is the verdict on all members, as in the console. It does not change the exit code.
+The first line is the verdict on all members, as in the console. It does not change the exit code. With -json,
+verdict.level is "good", "warn", or empty while members are awaited.
 
 RTT, LOSS and RECONNECTS describe the link from the queried node to each member: the round-trip time, the packet loss in
 the last 30 s, and how often a lost connection was replaced. "at home" counts the slots that are on their preferred
@@ -82,13 +82,13 @@ EXAMPLE
 			return watchStatus(ctx, std, c, conn.OnlyNode())
 		}
 		asked := std.Waiting("asking " + conn.Nodes)
-		status, err := askStatus(ctx, c, conn.OnlyNode(), !asJSON)
+		status, err := askStatus(ctx, c, conn.OnlyNode())
 		asked()
 		if err != nil {
 			return err
 		}
 		if asJSON {
-			return report.PrintStatus(std.Out, status.document, asJSON)
+			return status.printJSON(std.Out)
 		}
 		return status.print(std.Out, new(report.ETA))
 	})
@@ -100,22 +100,25 @@ type clusterStatus struct {
 	members  []node.Status // members has the answers of all members, for the verdict.
 }
 
-// askStatus asks the node at addr, or else the first that answers. It asks the other members only for the verdict or the backlogs.
-func askStatus(ctx context.Context, c *client.Client, addr string, needsVerdict bool) (s clusterStatus, err error) {
+// askStatus asks the node at addr, or else the first that answers. It asks the other members for the verdict and the backlogs.
+func askStatus(ctx context.Context, c *client.Client, addr string) (s clusterStatus, err error) {
 	document, err := c.Status(ctx, addr)
 	if err != nil {
 		return s, err
 	}
-	askMembers := sync.OnceValue(func() []node.Status {
-		ctx, cancel := context.WithTimeout(ctx, remote.PollTimeout)
-		defer cancel()
-		return remote.Values(remote.AskAll[node.Status](ctx, c, "status", ""))
-	})
-	if needsVerdict {
-		s.members = askMembers()
-	}
-	s.document, err = report.WithClusterGroups(document, askMembers)
+	ctx, cancel := context.WithTimeout(ctx, remote.PollTimeout)
+	defer cancel()
+	s.members = remote.Values(remote.AskAll[node.Status](ctx, c, "status", ""))
+	s.document, err = report.WithClusterGroups(document, s.members)
 	return s, err
+}
+
+func (s clusterStatus) printJSON(w io.Writer) error {
+	document, err := report.WithVerdict(s.document, s.members)
+	if err != nil {
+		return err
+	}
+	return report.PrintStatus(w, document, true)
 }
 
 func (s clusterStatus) print(w io.Writer, seen *report.ETA) error {
@@ -135,7 +138,7 @@ func (s clusterStatus) print(w io.Writer, seen *report.ETA) error {
 func watchStatus(ctx context.Context, std *display.Streams, c *client.Client, addr string) error {
 	var seen report.ETA
 	return std.Watch(ctx, func(ctx context.Context, w io.Writer) error {
-		status, err := askStatus(ctx, c, addr, true)
+		status, err := askStatus(ctx, c, addr)
 		if err != nil {
 			return err
 		}

@@ -22,7 +22,7 @@ type Application struct {
 	// OtherUsers is about those of the other keys that have a session rule or a user rule. They may be tokens beside the real sessions,
 	// so a user in any key of the application counts as found.
 	OtherUsers UserSearch `json:"other_users,omitzero"`
-	// UserCommand means that the application has asked to list or end the sessions of a user.
+	// UserCommand means that the application has asked to list or end the sessions of a user within a day.
 	UserCommand bool `json:"user_command,omitempty"`
 }
 

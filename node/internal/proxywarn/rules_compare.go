@@ -58,21 +58,6 @@ func warningsFor(proxies []*proxy, own Own) (all []warning.Warning) {
 	return all
 }
 
-// noRulesWarnings names the proxies that have asked the nodes for rules and got none. Once this node has some, warningsFor names them.
-func noRulesWarnings(apps [][]*proxy, own Own) []warning.Warning {
-	var places []string
-	for _, p := range slices.Concat(apps...) {
-		if p.FromCluster && p.Settings.IsEmpty() {
-			places = append(places, p.place())
-		}
-	}
-	if len(places) == 0 || !own.Settings.IsEmpty() {
-		return nil
-	}
-	slices.Sort(places)
-	return []warning.Warning{warning.ProxyLacksRules.With(shortList(places))}
-}
-
 // difference says how the rules of a proxy differ from the standard.
 func difference(p, standard *proxy) string {
 	if p.hasOnlyDigest() || standard.hasOnlyDigest() {

@@ -51,3 +51,16 @@ func TestWarningsOfLoginsEndADayAfterTheirLastCause(t *testing.T) {
 		})
 	}
 }
+
+func TestCommandOnUsersIsReportedForADay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := NewAdvisor(expressWith(t, "limit:1"), nil)
+		a.NoteUserCommand("shop")
+		for _, want := range []bool{true, false} {
+			time.Sleep(23 * time.Hour)
+			if got := a.Matches().Applications[0].UserCommand; got != want {
+				t.Errorf("the report has the command: %v, want %v", got, want)
+			}
+		}
+	})
+}

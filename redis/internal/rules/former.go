@@ -90,7 +90,7 @@ func (a *Advisor) NoteDroppedReuse(rule *Rule, key string) {
 	}
 	a.Advise("reuse "+rule.Pattern, func() warning.Warning {
 		former, _ := formerSessionOf(key) // Without a former rule there are no exceptions.
-		return warning.ReusedIDDropped.With(former.setting(Pooled, rule.Pattern))
+		return warning.ReusedIDDropped.With(former.setting(Pooled, rule.Pattern) + ", narrowed to match no other site's keys")
 	})
 }
 

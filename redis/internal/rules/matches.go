@@ -25,10 +25,10 @@ type Write struct {
 
 // matches counts what the named libraries have matched in one application, so that an operator sees whether the settings work.
 type matches struct {
-	libraries      []libraryMatches // libraries is indexed like Set.Uses.
-	otherKeys      atomic.Uint64
-	otherUsers     userSearch
-	hasUserCommand atomic.Bool
+	libraries     []libraryMatches // libraries is indexed like Set.Uses.
+	otherKeys     atomic.Uint64
+	otherUsers    userSearch
+	userCommandAt atomic.Int64 // userCommandAt is the Unix time of the last command on users.
 }
 
 type libraryMatches struct {
@@ -99,7 +99,7 @@ func (a *Advisor) countSession(m *libraryMatches, w Write) {
 
 func (a *Advisor) reportOf(name string, app *matches) rulereport.Application {
 	report := rulereport.Application{
-		Name: name, OtherKeys: app.otherKeys.Load(), OtherUsers: app.otherUsers.report(), UserCommand: app.hasUserCommand.Load(),
+		Name: name, OtherKeys: app.otherKeys.Load(), OtherUsers: app.otherUsers.report(), UserCommand: isRecent(app.userCommandAt.Load()),
 	}
 	for i, use := range a.rules.Uses {
 		m := &app.libraries[i]
@@ -160,8 +160,7 @@ func (a *Advisor) unmatchedWarnings() (all []warning.Warning) {
 		for i, use := range a.rules.Uses {
 			m := &apps[name].libraries[i]
 			stray := m.stray.Load()
-			hasEnded := time.Since(time.Unix(m.strayAt.Load(), 0)) >= loginWarnPeriod
-			if stray == nil || hasEnded || m.isMatched.Load() {
+			if stray == nil || !isRecent(m.strayAt.Load()) || m.isMatched.Load() {
 				continue
 			}
 			library := use.String()
@@ -173,3 +172,6 @@ func (a *Advisor) unmatchedWarnings() (all []warning.Warning) {
 	}
 	return all[:min(len(all), unmatchedWarningsMax)]
 }
+
+// isRecent reports whether a Unix time is less than loginWarnPeriod ago.
+func isRecent(at int64) bool { return time.Since(time.Unix(at, 0)) < loginWarnPeriod }

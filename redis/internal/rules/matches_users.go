@@ -3,6 +3,7 @@ package rules
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/sessnode/sessnode/internal/redis/rulereport"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
@@ -12,7 +13,7 @@ import (
 // ordinary path, so earlier releases accept it too.
 const noUserPath = "none"
 
-// userSearch counts new sessions until any session shows a user. The nodes warn if that takes too long.
+// userSearch counts new sessions until any session shows a user. The status says so if that takes too long.
 type userSearch struct {
 	isFound atomic.Bool
 
@@ -21,7 +22,9 @@ type userSearch struct {
 }
 
 // NoteUserCommand records that an application lists or ends the sessions of its users.
-func (a *Advisor) NoteUserCommand(app string) { a.matchesOf(app).hasUserCommand.Store(true) }
+func (a *Advisor) NoteUserCommand(app string) {
+	a.matchesOf(app).userCommandAt.Store(time.Now().Unix())
+}
 
 // NoteStoredUser takes any use of a key that is stored with a user. After a restart, that may come long before the next login.
 func (a *Advisor) NoteStoredUser(app, key string, v *datatype.Value) {

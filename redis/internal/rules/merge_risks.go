@@ -2,6 +2,7 @@ package rules
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/sessnode/sessnode/internal/warning"
 )
@@ -15,12 +16,23 @@ func (r *Set) MergeRisks() (all []warning.Warning) {
 			case rule.Kind == mergeKind && !r.isSuperseded(rule, keys):
 				all = append(all, warning.MergeMixesEntries.With(rule.String()))
 			case rule.hasRest() && r.userPathUnder(rule, keys) == "":
-				all = append(all, warning.MergeLacksUser.With(keys.use.Name, userRulePrefix+"PATH="+keys.use.Prefix+"*"))
+				all = append(all, warning.MergeLacksUser.With(keys.use.Name, userRulePrefix+"PATH="+r.advisedPatternFor(keys)))
 			}
 		}
 	}
 	slices.SortFunc(all, warning.Compare)
 	return slices.Compact(all)
+}
+
+// advisedPatternFor returns the pattern of a user rule for a library's keys. It returns a placeholder if the library's prefix would also
+// match the keys of another library, because the rule would hide their users.
+func (r *Set) advisedPatternFor(keys *libraryKeys) string {
+	for i, other := range r.Uses {
+		if i != keys.useIndex && other.User != "" && strings.HasPrefix(other.Prefix, keys.use.Prefix) {
+			return "PREFIX_OF_THIS_SITE_ALONE*"
+		}
+	}
+	return keys.use.Prefix + "*"
 }
 
 // isSuperseded reports whether another rule says which entries to merge in a library's keys under merge=PATTERN.

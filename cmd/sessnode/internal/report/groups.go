@@ -15,9 +15,9 @@ import (
 	"github.com/sessnode/sessnode/node"
 )
 
-// WithClusterGroups returns a node's status with the backlogs of all members in place of its own, and with their warnings. It calls
-// askMembers only if the node knows a consumer group. A warning names the members that are not among its results.
-func WithClusterGroups(document []byte, askMembers func() []node.Status) ([]byte, error) {
+// WithClusterGroups returns a node's status with the backlogs of all members in place of its own, and with their warnings. A warning names
+// the members whose status is missing.
+func WithClusterGroups(document []byte, members []node.Status) ([]byte, error) {
 	var s node.Status
 	if err := exactjson.UnmarshalWire(document, &s); err != nil {
 		return nil, fmt.Errorf("status: the node's answer: %w", err)
@@ -27,7 +27,7 @@ func WithClusterGroups(document []byte, askMembers func() []node.Status) ([]byte
 	}
 	warnings := WarningsOf(s)
 	answered := map[string]bool{s.Node: true}
-	for _, other := range askMembers() {
+	for _, other := range members {
 		if !answered[other.Node] {
 			answered[other.Node] = true
 			for _, g := range other.Groups {

@@ -1,6 +1,8 @@
 package report
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -8,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/internal/cluster/verdict"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -27,6 +30,27 @@ func PrintVerdict(w io.Writer, own node.Status, members []node.Status) {
 	if found.Unlisted > 0 {
 		fmt.Fprintln(w, "  'sessnode members' lists the rest")
 	}
+}
+
+// WithVerdict adds the field "verdict" to a node's status. It has what [PrintVerdict] prints, with all problems.
+func WithVerdict(document []byte, members []node.Status) ([]byte, error) {
+	var own node.Status
+	if err := exactjson.UnmarshalWire(document, &own); err != nil {
+		return nil, fmt.Errorf("status: invalid response from the node: %w", err)
+	}
+	if own.Node == "" {
+		return nil, errors.New("status: invalid response from the node: it lacks the node's name")
+	}
+	found := findingsOf(own, members)
+	field, err := exactjson.MarshalWire(struct {
+		verdict.Verdict
+		Problems []verdict.Problem `json:"problems"`
+	}{found.Verdict(), append([]verdict.Problem{}, found.Problems...)})
+	if err != nil {
+		return nil, err
+	}
+	fields := document[:bytes.LastIndexByte(document, '}')] // This keeps their order, and those of a later release.
+	return fmt.Appendf(nil, `%s,"verdict":%s}`, fields, field), nil
 }
 
 func findingsOf(own node.Status, members []node.Status) verdict.Findings {

@@ -1,0 +1,44 @@
+package rulereport
+
+import (
+	"fmt"
+	"slices"
+)
+
+// ManySessions is the number of new sessions from which it is worth saying that none has a user.
+const ManySessions = 100
+
+// Userless describes ManySessions or more whose users are needed, and have not been found. Each field is a part of a sentence.
+type Userless struct {
+	Which    string // Which follows the word "sessions".
+	NeededBy string
+	Cause    string
+}
+
+// HasUsers reports whether any of the application's sessions has shown a user.
+func (a *Application) HasUsers() bool {
+	return a.OtherUsers.Found || slices.ContainsFunc(a.Libraries, func(l Library) bool { return l.Users.Found })
+}
+
+// Userless has at most one result for each library, and one for all other sessions.
+func (a *Application) Userless() (all []Userless) {
+	add := func(which string, search UserSearch) {
+		areNeeded := search.NeededBy != "" || a.UserCommand
+		if search.Found || search.Sessions < ManySessions || !areNeeded {
+			return
+		}
+		u := Userless{Which: which, NeededBy: "a SESSION command", Cause: "no rule says where the user is"}
+		if search.NeededBy != "" {
+			u.NeededBy = "the rule " + search.NeededBy
+		}
+		if search.Path != "" {
+			u.Cause = fmt.Sprintf("they have no readable string or number at %q", search.Path)
+		}
+		all = append(all, u)
+	}
+	for _, l := range a.Libraries {
+		add("of "+l.Name, l.Users)
+	}
+	add("outside the libraries of -redis-sessions", a.OtherUsers)
+	return all
+}
