@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -63,10 +62,19 @@ func Probe(ctx context.Context, addr, path, token, authorities string) (string, 
 	}
 	text := strings.TrimSpace(string(body))
 	if response.StatusCode != http.StatusOK {
-		return "", errors.New(cmp.Or(text, response.Status))
+		return "", &probeError{response.StatusCode, cmp.Or(text, response.Status)}
 	}
 	return text, nil
 }
+
+// probeError is an answer with another HTTP status than 200.
+type probeError struct {
+	status int
+	text   string
+}
+
+// Error implements error.
+func (e *probeError) Error() string { return e.text }
 
 // readAuthorities reads the file of -tls-ca.
 func readAuthorities(file string) (*x509.CertPool, error) {

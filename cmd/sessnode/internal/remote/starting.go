@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"net"
+	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
@@ -64,13 +65,11 @@ func (c Flags) whyStarting(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), startingTimeout) // Dialing may have used up the time of ctx.
 	defer cancel()
 	_, err := Probe(ctx, addr, "/readyz", token, "")
-	if err == nil {
+	answer, hasAnswered := errors.AsType[*probeError](err)
+	if !hasAnswered || answer.status != http.StatusServiceUnavailable {
 		return ""
 	}
-	if reason, found := strings.CutPrefix(err.Error(), "not ready: "); found {
-		return reason
-	}
-	return ""
+	return strings.TrimPrefix(answer.text, "not ready: ") // The caller's message has these words already.
 }
 
 // adminOfNode returns the admin listener of the only node, or service.NoAdmin. Only the listener in the settings gets their token.
