@@ -131,9 +131,12 @@ EXAMPLE
   sessnode config show -config sessnode.toml -json`,
 		FlagSet: flags,
 		Exec: cli.WithoutArguments(func(context.Context) error {
-			from, err := settings.Resolve(flags)
+			from, warnings, err := settings.Resolve(flags, settings.Node(false))
 			if err != nil {
 				return err
+			}
+			for _, text := range warnings {
+				fmt.Fprintln(std.Err, "warning:", display.Escape(text))
 			}
 			return errors.Join(display.Print(std.Out, settings.List(flags, from), *asJSON, settings.Print), s.Check())
 		}),

@@ -39,6 +39,8 @@ EXAMPLE
   sessnode proxy -node 10.0.0.1,10.0.0.2,10.0.0.3 -key-file client.key -redis 127.0.0.1:6379 -redis-rules cluster
   sessnode proxy -node sessions.example.org -key-file shop.key -redis unix:/run/shop/redis.sock`,
 		FlagSet: flags,
-		Exec:    settings.Exec(flags, func(ctx context.Context) error { return sidecar.Run(ctx, std, o) }),
+		Exec: settings.Exec(flags, proxyProgram, func(ctx context.Context, warnings []string) error {
+			return sidecar.Run(ctx, std, o, warnings)
+		}),
 	}
 }

@@ -66,6 +66,8 @@ EXAMPLE
   sessnode serve -bind 127.0.0.1:0 -join 127.0.0.1:7946 -drain-deadline 1m
   sessnode serve -bind 10.0.0.2:7946 -join 10.0.0.1:7946 -key-file cluster.key -state-dir /var/lib/sessnode`,
 		FlagSet: flags,
-		Exec:    settings.Exec(flags, func(ctx context.Context) error { return serve.Run(ctx, std, s) }),
+		Exec: settings.Exec(flags, settings.Node(false), func(ctx context.Context, warnings []string) error {
+			return serve.Run(ctx, std, s, warnings)
+		}),
 	}
 }

@@ -56,7 +56,7 @@ func (f commandFlag) valueAfter(args ...string) (string, error) {
 	c, name, rest := cli.FindCommand(rootCommand(new(display.Streams)), slices.Concat(f.command, args))
 	err := cli.Parse(c, name, rest)
 	if err == nil && f.hasEnvironment && len(c.Options) == 0 {
-		_, err = settings.Resolve(c.FlagSet)
+		_, _, err = settings.Resolve(c.FlagSet, settings.Node(false))
 	}
 	return c.FlagSet.Lookup(f.Name).Value.String(), err
 }

@@ -43,7 +43,7 @@ func defineLabSettings(flags *flag.FlagSet) *labSettings {
 func (s *labSettings) apply(o *chaos.KeepOptions) (leftOut []string, err error) {
 	given := settings.Given(s.labFlags)
 	s.serveFlags.SetOutput(s.labFlags.Output())
-	if err := given.AddFile(s.serveFlags, s.file); err != nil {
+	if _, err := given.AddFile(s.serveFlags, s.file); err != nil {
 		return nil, err
 	}
 	for _, name := range cli.FlagNames(s.serveFlags) {

@@ -28,12 +28,13 @@ import (
 const drainingText = "draining: handing over what this node holds"
 
 // Run runs a node until ctx is done. It replaces the node by a new one when the machine's address changes, and when a site is opened.
-func Run(ctx context.Context, std *display.Streams, s Options) error {
+func Run(ctx context.Context, std *display.Streams, s Options, settingWarnings []string) error {
 	conf, err := s.config(std)
 	defer logqueue.Flush(conf.Log)
 	if err != nil {
 		return err
 	}
+	service.LogIgnoredSettings(conf.Log, settingWarnings)
 	defer service.LogSignals(conf.Log)()
 	if s.clock != "" {
 		now, stop := followClockFile(s.clock, conf.Log)

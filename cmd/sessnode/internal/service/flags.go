@@ -65,3 +65,10 @@ func forJSON(groups []string, a slog.Attr) slog.Attr {
 	}
 	return a
 }
+
+// LogIgnoredSettings logs the warnings about overridden lines of the settings file. The status omits them, because they may be intended.
+func LogIgnoredSettings(log *slog.Logger, warnings []string) {
+	for _, text := range warnings {
+		log.Warn("a line of the settings file is ignored", "warning", text)
+	}
+}

@@ -27,27 +27,30 @@ type Origins map[string]string
 const originFlag = "flag"
 
 // Exec returns the Exec function of a command that takes no arguments, and whose flags are settings. It calls run once they are
-// resolved.
-func Exec(flags *flag.FlagSet, run func(context.Context) error) func(context.Context, []string) error {
+// resolved, with the warnings of [Resolve].
+func Exec(flags *flag.FlagSet, program Program, run func(ctx context.Context, warnings []string) error) func(context.Context, []string) error {
 	return cli.WithoutArguments(func(ctx context.Context) error {
-		if _, err := Resolve(flags); err != nil {
+		_, warnings, err := Resolve(flags, program)
+		if err != nil {
 			return err
 		}
-		return run(ctx)
+		return run(ctx, warnings)
 	})
 }
 
-// Resolve completes the parsed flags from the environment, then from the file that -config names. The first source
-// that has a setting wins.
-func Resolve(flags *flag.FlagSet) (Origins, error) {
-	from := Given(flags)
+// Resolve completes the parsed flags of a program from the environment, then from the file that -config names. The first source
+// that has a setting wins, and a warning names each different value in the file.
+func Resolve(flags *flag.FlagSet, program Program) (from Origins, warnings []string, err error) {
+	from = Given(flags)
 	if err := from.environment(flags); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	if err := from.AddFile(flags, flags.Lookup(service.ConfigFlag).Value.String()); err != nil {
-		return nil, err
+	file := flags.Lookup(service.ConfigFlag).Value.String()
+	overridden, err := from.AddFile(flags, file)
+	if err != nil {
+		return nil, nil, err
 	}
-	return from, nil
+	return from, from.hiddenWarnings(flags, program, file, overridden), nil
 }
 
 // Given returns the origins of the flags on the command line.
@@ -57,28 +60,29 @@ func Given(flags *flag.FlagSet) Origins {
 	return from
 }
 
-// AddFile sets the flags that have no origin yet from a settings file. With an empty name it does nothing.
-func (from Origins) AddFile(flags *flag.FlagSet, file string) error {
+// AddFile sets the flags that have no origin yet from a settings file, and returns its other entries. With an empty name it does nothing.
+func (from Origins) AddFile(flags *flag.FlagSet, file string) (overridden []Entry, err error) {
 	if file == "" {
-		return nil
+		return nil, nil
 	}
 	entries, mistakes, err := readSettings(file, flags)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if len(mistakes) > 0 {
-		return mistakeError(file, mistakes[0], flags)
+		return nil, mistakeError(file, mistakes[0], flags)
 	}
 	for _, e := range entries {
 		if from[e.Name] != "" {
+			overridden = append(overridden, e)
 			continue
 		}
 		if err := flagvalue.Set(flags, e.Name, e.Value); err != nil {
-			return mistakeError(file, badValue(e, flags, err), flags)
+			return nil, mistakeError(file, badValue(e, flags, err), flags)
 		}
 		from[e.Name] = fmt.Sprintf("%s:%d", file, e.Line)
 	}
-	return nil
+	return overridden, nil
 }
 
 // mistakeError returns the error for a mistake in a settings file. A proxy that was given a node's file would learn nothing from

@@ -34,7 +34,7 @@ func TestPrecedence(t *testing.T) {
 	if err := flags.Parse([]string{"-moves", "4"}); err != nil {
 		t.Fatal(err)
 	}
-	from, err := Resolve(flags)
+	from, _, err := Resolve(flags, Node(false))
 	if err != nil {
 		t.Fatal(err)
 	}
