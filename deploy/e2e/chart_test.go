@@ -50,7 +50,7 @@ func TestManifestsFollowTheCharts(t *testing.T) {
 	t.Parallel()
 	sources := map[string][]string{
 		"sessnode.yaml":      {"sessnode", chart, imageValues},
-		"proxy-sidecar.yaml": {"shop", shopChart(t), "sessnode-proxy.settings.redis-rules=cluster"},
+		"proxy-sidecar.yaml": {"shop", shopChart(t)},
 	}
 	for file, from := range sources {
 		file = "../kubernetes/" + file
@@ -64,6 +64,24 @@ func TestManifestsFollowTheCharts(t *testing.T) {
 			must(t, os.WriteFile(file, []byte(want), 0o644))
 		} else if diff := cmp.Diff(want, string(got)); diff != "" {
 			t.Errorf("%s differs from its chart: run make deploy-test ARGS=-update (-want +got):\n%s", file, diff)
+		}
+	}
+}
+
+func TestOnlyANewShopWithoutRulesTakesThoseOfTheNodes(t *testing.T) {
+	t.Parallel()
+	shop := shopChart(t)
+	for argument, want := range map[string]bool{
+		"--set=sessnode-proxy.settings.timeout=3s": true,
+		"--is-upgrade": false,
+		"--set=sessnode-proxy.settings.redis-rules=":                    false,
+		"--set=sessnode-proxy.settings.redis-sessions=express":          false,
+		"--set=sessnode-proxy.extraEnv[0].name=SESSNODE_REDIS_SESSIONS": false,
+	} {
+		text, err := helm(t, "template", "shop", shop, "--kube-version=1.35.0", argument)
+		must(t, err)
+		if got := strings.Contains(text, "-redis-rules=cluster"); got != want {
+			t.Errorf("with %s, the proxy takes the rules of the nodes: %v, want %v", argument, got, want)
 		}
 	}
 }

@@ -2,7 +2,7 @@
 # the parts. First derive the application key from the cluster key:
 #   sessnode keygen -client -app shop -from sessnode-key -o shop.key && kubectl create secret generic shop-sessions --from-file=sessnode-key=shop.key
 # The proxy takes its rules from the nodes, so add your library to their arguments, as in -redis-sessions=express.
-# This is the chart deploy/helm/shop with that one setting; 'make deploy-test ARGS=-update' writes all below this comment.
+# This is the chart deploy/helm/shop; 'make deploy-test ARGS=-update' writes all below this comment.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

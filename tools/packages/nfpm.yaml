@@ -16,7 +16,10 @@ contents:
   - {src: deploy/systemd/sessnode.service, dst: /usr/lib/systemd/system/sessnode.service}
   - {src: examples/sessnode.toml, dst: /etc/sessnode/sessnode.toml, type: config|noreplace}
   - {src: deploy/systemd/sessnode-proxy.service, dst: /usr/lib/systemd/system/sessnode-proxy.service}
-  - {src: examples/proxy.toml, dst: /etc/sessnode/proxy.toml, type: config|noreplace}
+  # The script "installed" copies proxy.toml to /etc/sessnode. As a config file, an upgrade would replace an unedited one, and so change the
+  # rules of its proxy. The ghost keeps rpm from removing the file of v0.8 and earlier.
+  - {src: examples/proxy.toml, dst: /usr/share/sessnode/proxy.toml}
+  - {dst: /etc/sessnode/proxy.toml, type: ghost, packager: rpm}
   - {src: tools/packages/sysctl.conf, dst: /usr/lib/sysctl.d/10-sessnode.conf}
   - {src: tools/packages/needrestart.conf, dst: /etc/needrestart/conf.d/sessnode.conf, type: config, packager: deb}
   - {src: "${PRINTED}/sessnode.1", dst: /usr/share/man/man1/sessnode.1, expand: true}

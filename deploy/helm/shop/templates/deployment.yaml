@@ -1,3 +1,4 @@
+{{- include "shop.defaultRules" . -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
