@@ -26,14 +26,36 @@ func (r *Set) IneffectiveRules() (all []warning.Warning) {
 	return all
 }
 
-// missesSessions reports whether the settings name sessions, and the beginning of a rule's pattern shows that it matches none. A default
-// that begins with a wildcard does not count, because it may overlap with any pattern.
+// missesSessions reports whether the settings name sessions, and a rule matches none. A default that begins with a wildcard does not count,
+// because it may overlap with any pattern.
 func (r *Set) missesSessions(rule *Rule) bool {
-	mayCover := func(kind *Rule) bool { return kind.Protects() && mayOverlap(kind.Pattern, kind.glob, rule.Pattern) }
-	mayCoverByDefault := func(kind *Rule) bool { return literalStart(kind.Pattern) != "" && mayCover(kind) }
-	given := slices.Concat(r.own, r.named, r.rest)
-	namesSessions := slices.ContainsFunc(given, (*Rule).Protects)
-	return namesSessions && !slices.ContainsFunc(given, mayCover) && !slices.ContainsFunc(Defaults, mayCoverByDefault)
+	given := r.givenSessionRules()
+	defaults := slices.DeleteFunc(slices.Clone(Defaults), func(kind *Rule) bool { return literalStart(kind.Pattern) == "" })
+	return len(given) > 0 && !rule.mayMatchSessionsOf(slices.Concat(given, defaults))
+}
+
+// LifetimeWarnings says which lifetime rules match no session that the settings name. The defaults count only if the settings name none.
+func (r *Set) LifetimeWarnings() (all []warning.Warning) {
+	kinds := r.givenSessionRules()
+	if len(kinds) == 0 && len(r.rest) == 0 {
+		kinds = Defaults
+	}
+	for _, l := range r.lifetimes {
+		if !l.mayMatchSessionsOf(kinds) {
+			all = append(all, warning.LifetimeMatchesNothing.With(l.Pattern))
+		}
+	}
+	return all
+}
+
+// givenSessionRules returns the rules by which the settings name sessions.
+func (r *Set) givenSessionRules() []*Rule {
+	return slices.DeleteFunc(slices.Concat(r.own, r.named, r.rest), func(kind *Rule) bool { return !kind.Protects() })
+}
+
+// mayMatchSessionsOf is false if the beginnings of the patterns show that r matches no key that one of the kinds makes a session.
+func (r *Rule) mayMatchSessionsOf(kinds []*Rule) bool {
+	return slices.ContainsFunc(kinds, func(kind *Rule) bool { return kind.Protects() && mayOverlap(kind.Pattern, kind.glob, r.Pattern) })
 }
 
 // namesReservedEntry reports whether a rule names the user's entry or the library's own, in some library that it may concern.
