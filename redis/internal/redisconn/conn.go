@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/redis/redistls"
+	"github.com/sessnode/sessnode/internal/text/redact"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
@@ -106,9 +107,9 @@ func (c *Conn) Close() error { return c.conn.Close() }
 // Failed names the server in an error.
 func (c *Conn) Failed(err error) error { return fmt.Errorf("redis at %s: %w", c.Address, err) }
 
-// FailedCommand names the server, a command and its first argument in an error.
+// FailedCommand names the server, a command and its first argument in an error. It shortens the argument, which may be a session's key.
 func (c *Conn) FailedCommand(command []string, err error) error {
-	return c.Failed(fmt.Errorf("%s %.64q: %w", command[0], command[1], err))
+	return c.Failed(fmt.Errorf("%s %.64q: %w", command[0], redact.Key(command[1]), err))
 }
 
 // Scan passes on the keys of the selected database that match a pattern, or all if match is "", page by page. A key may come twice.
@@ -136,7 +137,7 @@ func (c *Conn) Scan(ctx context.Context, match string, pass func(keys []protocol
 	}
 }
 
-// RoundTrip sends commands as one pipeline, and returns their replies.
+// RoundTrip sends commands as one pipeline, and returns their replies. The error in a reply repeats no argument, so it may be printed.
 func (c *Conn) RoundTrip(ctx context.Context, commands ...[]string) ([]protocol.Received, error) {
 	_ = c.conn.SetDeadline(time.Now().Add(exchangeTimeout))
 	defer context.AfterFunc(ctx, func() { _ = c.conn.SetDeadline(time.Unix(1, 0)) })()
@@ -151,6 +152,9 @@ func (c *Conn) RoundTrip(ctx context.Context, commands ...[]string) ([]protocol.
 	for i := range replies {
 		if err == nil {
 			replies[i], err = c.in.ReadReply()
+		}
+		if refusal, ok := errors.AsType[protocol.Error](replies[i].Err); ok {
+			replies[i].Err = withoutArguments(refusal, commands[i][1:])
 		}
 	}
 	if err != nil {
