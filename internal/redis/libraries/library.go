@@ -18,6 +18,12 @@ type Library struct {
 	Locks []string
 	// Others has the patterns for what follows the prefix in keys that are no sessions, although Sessions matches them.
 	Others []string
+	// Indexes has the beginnings of the keys through which the library finds sessions. They follow its namespace, which is the prefix
+	// without SessionLabel.
+	Indexes      []string
+	SessionLabel string
+	// HasAppPrefix means that Prefix begins all keys of the application, including its job queues.
+	HasAppPrefix bool
 
 	// MayHaveShortIDs means that applications often make ids of their own, so that commands take any text after Prefix for an id.
 	MayHaveShortIDs bool

@@ -6,8 +6,9 @@ var javaLibraries = []Library{{
 	// Spring Security stores the user inside a serialized object, which no user: rule reads.
 	Name: "spring-session", Title: "Spring Session",
 	Prefix: "spring:session:sessions:", PrefixSetting: "the Redis namespace, followed by `:sessions:`",
-	Sessions: []string{uuid},
-	IDs:      NeverReused, Cookie: Base64Cookie,
+	Sessions: []string{uuid}, SessionLabel: "sessions:",
+	Indexes: []string{"index:org.springframework.session.", "sessions:expires:"},
+	IDs:     NeverReused, Cookie: Base64Cookie,
 	Merging: Merging{Obstacle: "it already writes only the attributes that a request has changed"},
 }, {
 	// SessionHandlerImpl makes a new id after a miss. RedisSessionStoreImpl.put reads the key to compare versions, and writes the session

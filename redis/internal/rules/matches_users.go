@@ -7,11 +7,12 @@ import (
 
 	"github.com/sessnode/sessnode/internal/redis/rulereport"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/userpath"
 )
 
 // noUserPath is the path with which an operator says that some sessions have no logins. To everything but the search for users it is an
 // ordinary path, so earlier releases accept it too.
-const noUserPath = "none"
+const noUserPath = userpath.None
 
 // userSearch counts new sessions until any session shows a user. The status says so if that takes too long.
 type userSearch struct {
