@@ -59,6 +59,7 @@ func (c *checker) describeLargest() *Sessions {
 		return new(c.describeUnprotected(g.shape))
 	}
 	s := &Sessions{Pattern: g.prefix + "*", Databases: g.databases, Keys: g.keys, Candidates: []Candidate{}}
+	s.Match = c.sessions.namespaces.Match(s.Pattern)
 	s.proposeSafeRule(s.Pattern)
 	s.Unlisted.Protection += " Narrow the pattern if it also matches other keys."
 	return s

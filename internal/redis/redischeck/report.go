@@ -59,6 +59,7 @@ type Finding struct {
 // Sessions describes keys that look like sessions.
 type Sessions struct {
 	Pattern   string `json:"pattern"`
+	Match     string `json:"match"` // Match is the -match with which an import or export moves the keys, and their library's indexes.
 	Databases []int  `json:"databases"`
 	Keys      int    `json:"keys"`
 	Library   string `json:"probably_used_by,omitempty"`

@@ -36,17 +36,19 @@ type sessions struct {
 	mergeSamples map[Rule]mergeSample
 	unruled      prefixGroups
 	sites        sites
+	namespaces   libraries.Namespaces
 }
 
 func newSessions(named []libraries.Use) sessions {
 	return sessions{
 		unprotected: libraries.NewSurvey(named, shapesMax), protected: map[Rule]*libraries.Group{}, databases: map[*libraries.Group][]int{},
-		mergeSamples: map[Rule]mergeSample{}, unruled: prefixGroups{},
+		mergeSamples: map[Rule]mergeSample{}, unruled: prefixGroups{}, namespaces: libraries.Namespaces{},
 	}
 }
 
 // countSession counts a key if it may be a session.
 func (c *checker) countSession(k key) {
+	c.sessions.namespaces.Add(k.name)
 	if k.kind != "string" && k.kind != "hash" {
 		return
 	}
@@ -100,6 +102,7 @@ func (c *checker) describeProtected(rule Rule, g *libraries.Group) Sessions {
 		s = c.describe(g, []libraries.Use{rule.Use})
 	}
 	s.Pattern, s.Rule, s.InEffect = rule.Pattern, rule.Kind+"="+rule.Pattern, true
+	s.Match = c.sessions.namespaces.Match(rule.Pattern)
 	s.RuleSource, s.Protection = rule.Source, protectionOfKind[rule.Kind]
 	s.MergeSampled, s.Mergeable = c.sessions.mergeSamples[rule].read, c.sessions.mergeSamples[rule].mergeable
 	return s
@@ -109,6 +112,7 @@ func (c *checker) describeUnprotected(g *libraries.Group) Sessions {
 	candidates := g.Candidates()
 	s := c.describe(g, candidates)
 	s.Pattern = g.Prefix + "*" + g.Suffix
+	s.Match = c.sessions.namespaces.Match(g.Pattern())
 	s.proposeSafeRule(g.Pattern())
 	if len(candidates) > 0 && !slices.ContainsFunc(candidates, func(u libraries.Use) bool { return u.IDs != candidates[0].IDs }) {
 		// A program may apply Rule without asking anybody, so it gets no kind that a wrong guess would turn against logins.

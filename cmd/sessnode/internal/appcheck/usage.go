@@ -71,8 +71,8 @@ func (u Usage) Others(app string) string {
 	return u.list(others, display.Quote)
 }
 
-// DoubtAboutImport says what speaks against an import into an application, or returns "". isChosen means that the operator has named it.
-func (u Usage) DoubtAboutImport(app string, isChosen bool) string {
+// DoubtAboutMove says what speaks against moving the keys of an application, or returns "". isChosen means that the operator has named it.
+func (u Usage) DoubtAboutMove(app string, isChosen bool) string {
 	isConfirmed := isChosen && (u.hasProxy[app] || !u.IsEmpty(app))
 	switch others := u.Others(app); {
 	case others != "" && !isConfirmed:

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
@@ -31,15 +30,16 @@ func ExportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, t
 	if err != nil {
 		return err
 	}
-	c, err := remote.Dial(ctx, std, conn)
+	c, conf, err := remote.DialWithConfig(ctx, std, conn)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	rules, err := exportRules(ctx, std, c, &target.Rules)
+	rules, err := outOfCluster.rules(ctx, std, c, &target.Rules)
 	if err != nil {
 		return err
 	}
+	outOfCluster.warnOfOtherApps(ctx, std, c, conf, conn.LocalApp)
 	var progress atomic.Pointer[string]
 	progress.Store(new("starting"))
 	options := redisexport.Options{URL: target.URL, Password: password, Match: target.Match, Replace: target.Replace}
@@ -54,24 +54,6 @@ func ExportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, t
 		report.warn(std.Err)
 	}
 	return cmp.Or(report.explain(err), printErr)
-}
-
-// exportRules returns the rules of the flags, or else those of the nodes. They tell the maximum ages and the locks.
-func exportRules(ctx context.Context, std *display.Streams, c *client.Client, given *flagvalue.RedisRules) (redis.Rules, error) {
-	hasOwn := !given.FromCluster() && !given.Settings().IsEmpty()
-	nodes, err := remote.Rules(ctx, c)
-	switch {
-	case errors.Is(err, remote.ErrNoRules) && hasOwn:
-		return given.Rules, nil
-	case err != nil:
-		return redis.Rules{}, fmt.Errorf("nothing was exported, because the nodes' rules are unknown: %w", err)
-	case !hasOwn || len(given.Settings().Without(nodes.Settings())) == 0:
-		return nodes.Rules, nil
-	}
-	if lacking := nodes.Settings().Without(given.Settings()); len(lacking) > 0 {
-		fmt.Fprintf(std.Err, "WARNING: the export uses its own rules, which lack the nodes' %s\n", display.Escape(strings.Join(lacking, ", ")))
-	}
-	return given.Rules, nil
 }
 
 // replaceAdvice says how to name the keys that an export may delete.

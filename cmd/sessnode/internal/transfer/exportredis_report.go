@@ -38,6 +38,12 @@ These protections end on Redis:
   'sessnode logout' misses these sessions. Redis has no SESSION commands and no stream of session events.
 `
 
+// snapshotAdvice leaves the snapshot to the operator, who may not want sessions on that server's disk.
+const snapshotAdvice = `
+If Redis keeps snapshots, as it does by default, send it SAVE before you start the application. Otherwise a crash brings its
+previous snapshot back, with the sessions that have ended since.
+`
+
 func printRedisExport(w io.Writer, r redisExportReport) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "keys exported: %d\n", r.Keys)
@@ -57,7 +63,7 @@ func printRedisExport(w io.Writer, r redisExportReport) error {
 		fmt.Fprintf(&text, "  %s: %d\n", leftOutTexts[reason], r.LeftOut[reason])
 	}
 	if r.Complete {
-		text.WriteString(endingProtections)
+		text.WriteString(endingProtections + snapshotAdvice)
 	}
 	_, err := io.WriteString(w, text.String())
 	return err

@@ -3,13 +3,11 @@ package transfer
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"strconv"
 	"strings"
 
-	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
@@ -37,11 +35,11 @@ func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, s
 		return err
 	}
 	defer c.Close()
-	rules, err := importRules(ctx, std, c, &source.Rules)
+	rules, err := intoCluster.rules(ctx, std, c, &source.Rules)
 	if err != nil {
 		return err
 	}
-	warnOfOtherApps(ctx, std, c, conf, conn.LocalApp)
+	intoCluster.warnOfOtherApps(ctx, std, c, conf, conn.LocalApp)
 	var tally importTally
 	database := databaseOf(source.URL)
 	tally.into(c.App(), database)
@@ -70,28 +68,6 @@ func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, s
 		fmt.Fprintf(std.Err, "WARNING: nothing was imported, because database %d of this Redis has no keys: %s\n", database, whereElse)
 	}
 	return tally.finish(std.Out, asJSON, explain(err))
-}
-
-// importRules returns the nodes' rules, unless the flags name a library or rule that the nodes lack, as they do for a proxy with its own.
-func importRules(ctx context.Context, std *display.Streams, c *client.Client, given *flagvalue.RedisRules) (redis.Rules, error) {
-	nodes, err := remote.Rules(ctx, c)
-	areNodesOld := errors.Is(err, remote.ErrNoRules)
-	switch {
-	case areNodesOld && given.FromCluster():
-		return redis.Rules{}, exit.AsConfig(err)
-	case areNodesOld:
-		return given.Rules, nil
-	case err != nil:
-		return redis.Rules{}, fmt.Errorf("nothing was imported, because -redis-rules of the nodes is unknown: %w", err)
-	case given.FromCluster() || len(given.Settings().Without(nodes.Settings())) == 0:
-		return nodes.Rules, nil
-	}
-	lacking := nodes.Settings().Without(given.Settings())
-	if len(lacking) > 0 && given.Settings().Digest != nodes.Settings().Digest {
-		fmt.Fprintf(std.Err, "WARNING: the import uses its own rules, which lack %s: to use those of the nodes, import again without "+
-			"-redis-sessions and -redis-rules\n", display.Escape(strings.Join(lacking, ", ")))
-	}
-	return given.Rules, nil
 }
 
 // databaseOf returns the database in a URL that redis.DialSource has accepted. Its keys go into the database of the same number.
