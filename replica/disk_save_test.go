@@ -70,6 +70,19 @@ func TestRewritingLogoutWaitsForTheDisks(t *testing.T) {
 	}
 }
 
+// The Tomcat manager marks its logouts with an empty name.
+func TestLogoutWithoutANameWaitsForTheDisks(t *testing.T) {
+	r := newDiskRig(t)
+	for range 2 {
+		logout := r.send(set("s", model.AttrLastPrincipal, ""))
+		r.run()
+		r.sync(1)
+		r.pending(logout)
+		r.sync(2)
+		r.wantStatus(logout, StatusOK)
+	}
+}
+
 // The session keeps the name of its last user, but later writes neither wait for a disk nor start a save.
 func TestWritesAfterARewritingLogoutDoNotWait(t *testing.T) {
 	r := newDiskRig(t)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
@@ -124,7 +125,7 @@ func (s *Slot) checkRoom(c *Commit, base, next *Session) error {
 	if !s.cfg.Memory.isFull() && s.cfg.Quotas == nil {
 		return nil // the usual case: neither version needs to be measured
 	}
-	more := usage{bytes: table.AttrsSizeBytes(next) - table.AttrsSizeBytes(base)}
+	more := usage{bytes: table.AttrsSizeBytes(next) - table.AttrsSizeBytes(base) - logoutMarkBytes(base, next)}
 	switch {
 	case c.Create:
 		more.sessions = 1
@@ -137,6 +138,17 @@ func (s *Slot) checkRoom(c *Commit, base, next *Session) error {
 		return err
 	}
 	return s.cfg.Quotas.check(c.Key.App, more, spare.usage)
+}
+
+// logoutMarkBytes returns what a session grows by when it is first marked as having lost its user. No logout may fail for lack of that room.
+func logoutMarkBytes(base, next *Session) int {
+	if base == nil || !model.RemovesUser(next) {
+		return 0
+	}
+	if _, hadMark := model.Find(base, model.AttrLastPrincipal); hadMark {
+		return 0
+	}
+	return table.AttrBytes + len(model.AttrLastPrincipal)
 }
 
 // check refuses what would exceed the share of an application on this node by more than spare.

@@ -3,6 +3,8 @@ package replica
 import (
 	"strings"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // newQuotaRig returns a slot on a node that leads five of ten slots, so that its share of a quota is 55 percent.
@@ -53,6 +55,13 @@ func TestQuotaOfBytes(t *testing.T) {
 	}
 	r.must(set("a", "x", "less"))
 	r.must(create("b"))
+}
+
+func TestRewritingLogoutFitsAFullQuota(t *testing.T) {
+	r, _ := newQuotaRig(t, map[string]Quota{testApp: {Bytes: 10_000}}) // 5500 here
+	r.must(create("s", "x", strings.Repeat("v", 3000), model.AttrPrincipal, "ann"))
+	r.must(set("s", "x", strings.Repeat("v", 3000+5500-recordBytesOf(r.primary()))))
+	r.must(removeUser())
 }
 
 func TestQuotaOfAllOthers(t *testing.T) {
