@@ -54,7 +54,7 @@ public final class SessnodeAutoConfiguration {
     @Bean
     SessnodeSessionRepository sessionRepository(SessnodeClient client, WebApplicationContext context) {
         return new SessnodeSessionRepository(client, properties.serializer(context.getClassLoader()), settings.timeout(),
-                lifetime, properties.limit(), new HttpSessions(context.getServletContext()));
+                lifetime, properties.limit(), properties.userNameClasses(), new HttpSessions(context.getServletContext()));
     }
 
     @Bean

@@ -43,6 +43,7 @@ record SessnodeProperties(
         String lifetime,
         @DefaultValue("0") int userLimit,
         @DefaultValue("false") boolean userLimitRefuse,
+        @DefaultValue List<String> userNameClasses,
         @DefaultValue("auto") Events events,
         @DefaultValue("spring-session") String eventGroup) {
 

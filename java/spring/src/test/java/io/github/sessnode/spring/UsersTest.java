@@ -1,22 +1,29 @@
 package io.github.sessnode.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.springframework.session.FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
 
 import io.github.sessnode.Device;
 import io.github.sessnode.LoginRefusedException;
+import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.web.MissingUsers;
+import java.io.Serializable;
 import java.net.http.HttpResponse;
+import java.security.Principal;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.security.authentication.TestingAuthenticationToken;
+import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextImpl;
 
 /** Limits, devices and blocks. */
@@ -101,6 +108,54 @@ class UsersTest {
 
             Collections.nCopies(2, PRINCIPAL_NAME_INDEX_NAME).forEach(storeUserIn); // The warning names this remedy.
             assertEquals(1, limited.client().sessionsOf(name).size());
+        }
+    }
+
+    private record Account(String name, String passwordHash) implements Serializable { }
+
+    private record NamedAccount(String getName, String passwordHash) implements Principal, Serializable { }
+
+    private record UserId(long value) implements Serializable { }
+
+    private record TenantsUser(String tenant, long id) implements Serializable { }
+
+    private static final class NamingToken extends TestingAuthenticationToken {
+        private static final long serialVersionUID = 1;
+
+        NamingToken(Account account) {
+            super(account, "");
+        }
+
+        @Override
+        public String getName() {
+            return ((Account) getPrincipal()).name();
+        }
+    }
+
+    @Test
+    void typeOfAPrincipalDecidesWhetherItHasAName() {
+        try (Console console = new Console(); Server own = Server.connected(new SpringApplicationBuilder(Shop.class), Console.WARNINGS,
+                "sessnode.application=principals", "sessnode.user-name-classes=" + TenantsUser.class.getName())) {
+            Function<Object, Authentication> tokenOf = principal -> new TestingAuthenticationToken(principal, "");
+            Function<Authentication, String> logIn = token -> {
+                SessnodeSession session = own.repository().createSession();
+                session.setAttribute("SPRING_SECURITY_CONTEXT", new SecurityContextImpl(token));
+                own.repository().save(session);
+                return session.getId();
+            };
+            Account account = new Account("ann", "THE-HASH");
+            for (Object named : List.of(name, 42L, new UserId(7), new TenantsUser("shop", 7), new NamedAccount("bob", "THE-HASH"),
+                    new NamingToken(account))) {
+                Authentication token = tokenOf.apply(named);
+                assertEquals(List.of(logIn.apply(token)), List.copyOf(own.repository().findByPrincipalName(token.getName()).keySet()));
+            }
+            assertEquals(0, console.count("has no name"), console::toString);
+
+            for (Object nameless : List.of(account, tokenOf.apply(account), Collections.singletonMap("password", "THE-HASH"))) {
+                assertNull(own.client().peek(logIn.apply(tokenOf.apply(nameless))).attribute(SessnodeClient.PRINCIPAL));
+            }
+            assertEquals(1, console.count(Account.class.getName() + " has no name"), console::toString);
+            assertEquals(0, console.count("THE-HASH"), console::toString);
         }
     }
 

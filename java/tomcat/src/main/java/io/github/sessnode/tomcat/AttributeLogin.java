@@ -28,6 +28,11 @@ import java.util.function.Supplier;
  */
 final class AttributeLogin {
     private static final int ADOPT_ATTEMPTS = 4;
+    /**
+     * A commit that sets this attribute waits for the nodes' disks, as every logout does. The value stays empty, because with a name the
+     * nodes would also announce the end of the session, and its listeners would run.
+     */
+    private static final String LAST_USER = "sessnode:last-user";
 
     private final Store store;
     private final StoredSession session;
@@ -40,13 +45,17 @@ final class AttributeLogin {
      *
      * @param user null for a logout
      * @param continuedId the session's id if it had this user before, and otherwise null; the commit fails if that login has ended
+     * @param endsLogin whether the session has had another user
      */
-    record Edit(byte[] user, String continuedId) {
+    record Edit(byte[] user, String continuedId, boolean endsLogin) {
         boolean isLogin() {
             return user != null && continuedId == null;
         }
 
         void addTo(Commit commit) {
+            if (endsLogin) {
+                commit.set(LAST_USER, new byte[0]);
+            }
             if (user == null) {
                 commit.remove(SessnodeClient.PRINCIPAL);
             } else {
@@ -80,18 +89,19 @@ final class AttributeLogin {
         if (name == null) {
             return null;
         }
+        byte[] before = known == null ? null : valueOf(known, SessnodeClient.PRINCIPAL);
         if (name.equals(UserNames.NOBODY)) {
-            return new Edit(null, null);
+            return new Edit(null, null, before != null);
         }
         byte[] user = name.getBytes(StandardCharsets.UTF_8);
         if (known == null) {
-            return new Edit(user, null);
+            return new Edit(user, null, false);
         }
-        boolean hasUser = Arrays.equals(valueOf(known, SessnodeClient.PRINCIPAL), user);
+        boolean hasUser = Arrays.equals(before, user);
         // Parallel requests share the known version, so it may already show a logout that this request must not undo.
         RequestScope scope = CurrentRequest.scope();
         boolean cameWithUser = scope != null && scope.origin.isKeptLogin(session, name);
-        return new Edit(user, hasUser || cameWithUser ? known.id() : null);
+        return new Edit(user, hasUser || cameWithUser ? known.id() : null, before != null && !hasUser);
     }
 
     /** Sends a commit together with an edit. */
@@ -163,7 +173,7 @@ final class AttributeLogin {
     /** Returns the name in a value, or null after a warning. */
     private String read(Supplier<Object> value) {
         try {
-            return store.askApplication(() -> UserNames.of(value.get()));
+            return store.askApplication(() -> store.settings.userNames.of(value.get()));
         } catch (RuntimeException | LinkageError e) {
             store.userWarnings.unusable(e instanceof IllegalArgumentException ? e.getMessage() : e.toString());
             return null;

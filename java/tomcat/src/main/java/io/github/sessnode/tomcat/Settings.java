@@ -22,7 +22,7 @@ import org.apache.catalina.Context;
 final class Settings {
     private static final List<String> NAMES = List.of("nodes", "keyFile", "key", "acceptKeyFile", "application", "contextName", "timeout",
             "durability", "skipPaths", "peekPaths", "lock", "lockWait", "maxCopies", "serialFilter", "unreadable", "principalClasses",
-            "principalAttributes", "userAttribute", "userLimit", "userLimitRefuse", "logClasses", "lifetime");
+            "principalAttributes", "userAttribute", "userNameClasses", "userLimit", "userLimitRefuse", "logClasses", "lifetime");
 
     final String contextName;
     final Duration timeout;
@@ -38,6 +38,7 @@ final class Settings {
     final Set<String> principalClasses;
     final Set<String> principalAttributes;
     final String userAttribute; // null: none
+    final UserNames userNames;
     final UserLimit userLimit;
 
     private final Map<String, String> values;
@@ -65,6 +66,7 @@ final class Settings {
         principalClasses = names("principalClasses");
         principalAttributes = names("principalAttributes");
         userAttribute = text("userAttribute", null);
+        userNames = new UserNames(names("userNameClasses"));
         userLimit = userLimit();
     }
 

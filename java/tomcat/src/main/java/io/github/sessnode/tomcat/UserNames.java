@@ -1,5 +1,9 @@
 package io.github.sessnode.tomcat;
 
+import static io.github.sessnode.internal.web.PrincipalTypes.AUTHENTICATION;
+import static io.github.sessnode.internal.web.PrincipalTypes.CONTEXT;
+
+import io.github.sessnode.internal.web.PrincipalTypes;
 import io.github.sessnode.internal.web.Reflection;
 import java.security.Principal;
 import java.util.Collection;
@@ -11,12 +15,13 @@ final class UserNames {
     /** The name in a value that says that nobody is logged in. */
     static final String NOBODY = "";
 
-    private static final String CONTEXT = "org.springframework.security.core.context.SecurityContext";
-    private static final String AUTHENTICATION = "org.springframework.security.core.Authentication";
     private static final String ANONYMOUS = "org.springframework.security.authentication.AnonymousAuthenticationToken";
     private static final String SWITCH = "org.springframework.security.web.authentication.switchuser.SwitchUserGrantedAuthority";
 
-    private UserNames() {
+    private final PrincipalTypes types;
+
+    UserNames(Collection<String> listedClasses) {
+        types = new PrincipalTypes("userNameClasses", listedClasses);
     }
 
     /**
@@ -24,7 +29,7 @@ final class UserNames {
      *
      * @throws IllegalArgumentException if the value's class has no name that we can read
      */
-    static String of(Object value) {
+    String of(Object value) {
         if (value == null) {
             return NOBODY;
         }
@@ -37,11 +42,12 @@ final class UserNames {
         if (Reflection.isA(value, CONTEXT)) {
             return of(Reflection.callAs(value, CONTEXT, "getAuthentication"));
         }
-        throw nameless(value);
+        throw new IllegalArgumentException("a " + value.getClass().getName()
+                + " has no name; let that class implement java.security.Principal, or name an attribute with a string or a number");
     }
 
     /** A session belongs to the person who has logged in, also while SwitchUserFilter lets that person act as somebody else. */
-    private static String ofAuthentication(Principal token) {
+    private String ofAuthentication(Principal token) {
         if (Reflection.callAs(token, AUTHENTICATION, "getAuthorities") instanceof Collection<?> authorities) {
             for (Object authority : authorities) {
                 if (Reflection.isA(authority, SWITCH)) {
@@ -53,17 +59,10 @@ final class UserNames {
         if (!isAuthenticated || Reflection.isA(token, ANONYMOUS)) {
             return NOBODY;
         }
-        // Spring falls back on the principal's toString(). That of Object would make each login a user of its own.
-        String name = Objects.requireNonNullElse(token.getName(), NOBODY);
-        Object principal = Reflection.callAs(token, AUTHENTICATION, "getPrincipal");
-        if (principal != null && name.equals(principal.getClass().getName() + "@" + Integer.toHexString(principal.hashCode()))) {
-            throw nameless(principal);
+        String objection = types.objectionTo(token);
+        if (objection != null) {
+            throw new IllegalArgumentException(objection);
         }
-        return name;
-    }
-
-    private static IllegalArgumentException nameless(Object value) {
-        return new IllegalArgumentException("a " + value.getClass().getName()
-                + " has no name; let that class implement java.security.Principal, or name an attribute with a string or a number");
+        return Objects.requireNonNullElse(token.getName(), NOBODY);
     }
 }

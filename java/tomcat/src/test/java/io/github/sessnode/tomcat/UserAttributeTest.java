@@ -3,8 +3,11 @@ package io.github.sessnode.tomcat;
 import static io.github.sessnode.tomcat.Server.A;
 import static io.github.sessnode.tomcat.Server.B;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.github.sessnode.Attribute;
+import io.github.sessnode.SessionVersion;
 import io.github.sessnode.internal.web.MaximumAge;
 import io.github.sessnode.internal.web.MissingUsers;
 import io.github.sessnode.testing.Await;
@@ -83,6 +86,24 @@ final class UserAttributeTest {
             visitor.set(B, "user", nobody);
             assertLoggedOut();
         }
+    }
+
+    /** TestRewritingLogoutWaitsForTheDisks in package replica shows what the nodes do with the mark. */
+    @Test
+    void onlyTheEndOfALoginIsMarkedForTheDisks() {
+        for (String next : new String[] {null, "other-" + name, ""}) {
+            visitor.set(A, "user", name);
+            String id = SITE.client().sessionsOf(name).get(0);
+            visitor.set(A, "user", new Account(name));
+            assertFalse(isMarked(SITE.client().peek(id)));
+            visitor.set(B, "user", next);
+            assertTrue(isMarked(SITE.client().peek(id)));
+        }
+    }
+
+    private static boolean isMarked(SessionVersion version) {
+        Attribute mark = version.attribute("sessnode:last-user");
+        return mark != null && mark.value().length == 0 && mark.stamp().equals(version.stamp());
     }
 
     @Test
