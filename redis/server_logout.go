@@ -3,6 +3,7 @@ package redis
 import (
 	"context"
 
+	"github.com/sessnode/sessnode/internal/redis/userscan"
 	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -23,4 +24,10 @@ func (s *Server) Logout(ctx context.Context, app string, database int, key strin
 // the same key, which may be another user's. wasLive is false if the session had ended already. The server need not be serving.
 func (s *Server) EndSession(ctx context.Context, key replica.Key, reason replica.Reason) (wasLive bool, err error) {
 	return s.keys.EndSession(ctx, key, reason)
+}
+
+// ScanUsers reads the users out of an application's keys. It is only for the commands `sessnode logout` and `sessnode reindex`, because its
+// types are internal and may change in any release. The server need not be serving.
+func (s *Server) ScanUsers(ctx context.Context, options userscan.Options) (userscan.Result, error) {
+	return s.keys.ScanUsers(ctx, options)
 }

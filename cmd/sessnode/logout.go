@@ -28,6 +28,7 @@ func logoutCommand(std *display.Streams) *ffcli.Command {
 	where.define(flags)
 	var block time.Duration
 	flagvalue.DefineDuration(flags, &block, "block", 0, "give the user no new session for this long, at most 24h")
+	quick := flags.Bool("quick", false, "ask only the index of users, which suffices if 'sessnode reindex' has run since the last change of rules")
 	asJSON := flags.Bool("json", false, "print JSON")
 	return &ffcli.Command{
 		Name:       "logout",
@@ -38,6 +39,9 @@ func logoutCommand(std *display.Streams) *ffcli.Command {
 USER is the name exactly as 'sessnode sessions' shows it. Go programs set it with SetPrincipal, Tomcat and Spring at the
 login, and Redis libraries through -redis-sessions, a user: rule or SESSION.LOGIN. Without -app, the command applies to all
 applications that have sessions. It covers all sites of an application, even if a site rule keeps their users apart.
+
+The sessions in the index of users end at once. The command then reads all Redis keys that have a user rule, to end those
+that are older than that rule too. That takes longer with more sessions, and -quick leaves it out.
 
 The command fails if the user has no session, or if an unreachable member may hold some: repeat it when that is back. The
 user can log in again, so change the password first. Flags may also be given as SESSNODE_NODE and so on.
@@ -64,27 +68,39 @@ EXAMPLES
 				return err
 			}
 			defer c.Close()
-			done := std.Waiting("asking " + where.conn.Nodes)
-			user := display.UnquoteUser(args[0])
-			result, err := finder.EndUser(ctx, user, block)
-			done()
-			r := logoutReport{User: user, Applications: result.Ended}
-			for _, count := range result.Ended {
-				r.Sessions += count
+			r, err := logOut(ctx, std, finder, display.UnquoteUser(args[0]), block, *quick)
+			if r.Complete && block == 0 && r.Sessions == 0 {
+				err = noSessionOf(r.User, where.conn.App)
 			}
-			err = cmp.Or(err, incompleteLogout(result))
-			r.Complete = err == nil
-			if r.Complete && block > 0 {
-				r.Blocked = block.String()
-			} else if r.Complete && r.Sessions == 0 {
-				err = noSessionOf(user, where.conn.App)
-			}
+			defer r.warn(std.Err)
 			if *asJSON {
 				return cmp.Or(err, display.PrintJSON(std.Out, r))
 			}
 			return cmp.Or(err, printLogout(std.Out, r))
 		},
 	}
+}
+
+// logOut returns a report that is valid beside an error.
+func logOut(ctx context.Context, std *display.Streams, finder *lookup.Finder, user string, block time.Duration, quick bool) (logoutReport, error) {
+	done := std.Waiting("asking all members")
+	result, err := finder.EndUser(ctx, user, block)
+	done()
+	defer std.Waiting("reading the other sessions")()
+	if !quick {
+		err = cmp.Or(err, finder.EndUnindexed(ctx, user, block, &result))
+	}
+	r := logoutReport{User: user, Applications: result.Ended, Unindexed: result.Unindexed, lacksRules: result.LacksRules}
+	for _, count := range result.Ended {
+		r.Sessions += count
+	}
+	err = cmp.Or(err, incompleteLogout(result))
+	if err == nil && block > 0 {
+		r.Blocked = block.String()
+		r.WithoutUsers, err = finder.AppsWithoutUsers(ctx, result)
+	}
+	r.Complete = err == nil
+	return r, err
 }
 
 // logoutReport is what `sessnode logout -json` prints.
@@ -94,6 +110,27 @@ type logoutReport struct {
 	Applications map[string]int `json:"applications"`      // the same, by application
 	Blocked      string         `json:"blocked,omitempty"` // Blocked is for how long the user gets no new session.
 	Complete     bool           `json:"complete"`          // no session of the user is left
+
+	// WithoutUsers has the applications in which a block may have no effect, because none of their sessions has a user.
+	WithoutUsers []string `json:"applications_without_users,omitempty"`
+	// Unindexed counts, by application, the sessions of other users that are older than their user rule.
+	Unindexed map[string]int `json:"unindexed,omitempty"`
+
+	lacksRules bool
+}
+
+func (r logoutReport) warn(w io.Writer) {
+	for _, app := range r.WithoutUsers {
+		fmt.Fprintf(w, "WARNING: no session of application %s has a user. If anybody is logged in there, sessnode cannot see the logins, so the "+
+			"logout and the block have no effect there: say where the user is, as with a user: rule, and repeat the command\n", display.Quote(app))
+	}
+	for _, app := range slices.Sorted(maps.Keys(r.Unindexed)) {
+		fmt.Fprintf(w, "WARNING: when application %s logs users out itself, it misses %s from before its user rule: run 'sessnode reindex'\n",
+			display.Quote(app), sessionCount(r.Unindexed[app]))
+	}
+	if r.lacksRules {
+		fmt.Fprintln(w, "WARNING: the nodes are too old to tell their rules, so the logout misses Redis sessions that are older than their user rule")
+	}
 }
 
 // noSessionOf returns the error for a logout that has found nothing. app is the value of -app.
@@ -120,11 +157,21 @@ func incompleteLogout(result lookup.Logout) error {
 
 func printLogout(w io.Writer, r logoutReport) error {
 	var text strings.Builder
+	var withUsers []string
 	for _, app := range slices.Sorted(maps.Keys(r.Applications)) {
 		fmt.Fprintf(&text, "ended %s of %s in %s\n", sessionCount(r.Applications[app]), display.QuoteUser(r.User), display.Quote(app))
+		if !slices.Contains(r.WithoutUsers, app) {
+			withUsers = append(withUsers, display.Quote(app))
+		}
 	}
-	if r.Blocked != "" {
+	switch {
+	case r.Blocked == "":
+	case len(r.WithoutUsers) == 0:
 		fmt.Fprintf(&text, "new sessions are refused for %s\n", r.Blocked)
+	case len(withUsers) > 0:
+		fmt.Fprintf(&text, "new sessions are refused for %s in %s\n", r.Blocked, strings.Join(withUsers, ", "))
+	default:
+		fmt.Fprintf(&text, "the block lasts %s, but stops only logins whose user sessnode can see\n", r.Blocked)
 	}
 	_, err := io.WriteString(w, text.String())
 	return err

@@ -47,5 +47,6 @@ func (l *lookupFlags) dial(ctx context.Context, std *display.Streams) (*client.C
 	}
 	scope := l.scope
 	scope.App, scope.Patience = remote.AppOf(conf), conf.Timeout
+	scope.RulesInUse = remote.RulesInUse
 	return c, lookup.New(c, scope), nil
 }

@@ -114,7 +114,8 @@ func commandGroups(std *display.Streams, root *ffcli.Command) []commandGroup {
 	return []commandGroup{
 		group("Set up and run", serveCommand(std), proxyCommand(std), keygenCommand(std), configCommand(std)),
 		group("Monitor a cluster", statusCommand(std), membersCommand(std), slotsCommand(std), topCommand(std), conflictsCommand(std), probeCommand(std)),
-		group("Find and end sessions", sessionsCommand(std), getCommand(std), destroyCommand(std), logoutCommand(std), eventsCommand(std)),
+		group("Find and end sessions", sessionsCommand(std), getCommand(std), destroyCommand(std), logoutCommand(std), reindexCommand(std),
+			eventsCommand(std)),
 		group("Resize a cluster", ringCommand(std), drainCommand(std), forgetCommand(std)),
 		group("Migrate, back up and restore", checkCommand(std), importCommand(std), exportCommand(std), diskCommand(std), archiveCommand(std), openCommand(std)),
 		group("Try and test", demoCommand(std), shopCommand(std), cli.WithBothSpellings(benchCommand(std)), cli.WithBothSpellings(chaosCommand(std))),

@@ -313,7 +313,7 @@ func (s *outputSite) runCommands(keys []string, goID string) {
 		{"import", "-from", "redis://:" + s.secret("a Redis password") + "@" + s.redis},
 		{"check", "redis://" + s.redis}, {"check", "redis://:" + s.secret("a Redis password") + "@" + s.redis},
 		{"keygen", "-client", "-from", "key", "-o", "client.key"}, {"config show"}, {"config example"}, {"archive list", "-archive", s.archive()},
-		{"destroy", keys[1]}, {"get", keys[1]}, {"destroy", goID}, {"logout", oddUser}, {"logout", "-app", oddApp, oddUser},
+		{"destroy", keys[1]}, {"get", keys[1]}, {"destroy", goID}, {"reindex"}, {"logout", oddUser}, {"logout", "-app", oddApp, oddUser},
 	} {
 		if !s.run(line[0], line[1:]...) {
 			s.t.Errorf("%q is refused:\n%s", line, s.output(line[0]))

@@ -14,6 +14,12 @@ type Settings struct {
 	Digest uint32 `json:"digest"`
 }
 
+// InUse has a node's settings, and the others with which proxies serve an application. Nodes up to v0.8 tell only their own.
+type InUse struct {
+	Settings
+	OfProxies []Settings `json:"of_proxies,omitempty"`
+}
+
 // DigestOf returns the digest for the text of all rules in effect. It is never zero.
 func DigestOf(inEffect string) uint32 { return max(crc32.ChecksumIEEE([]byte(inEffect)), 1) }
 

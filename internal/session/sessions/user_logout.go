@@ -23,6 +23,8 @@ type LogoutOptions struct {
 	Keep   func() string  // Keep is as in [Logout].
 	// Block is for how long after the logout the user gets no new session. It replaces an earlier block, unless it is zero.
 	Block time.Duration
+	// Unindexed has ids of sessions that the caller knows to be the user's, although listings may lack them.
+	Unindexed []string
 }
 
 // LogOut ends all sessions of the user.
@@ -39,6 +41,10 @@ func (u User) LogOut(ctx context.Context, o LogoutOptions) (Outcome, error) {
 	var unblocked error
 	done, err := u.endListed(ctx, o, func() (Listing, error) {
 		found, err := u.listSessions(ctx)
+		if len(o.Unindexed) > 0 {
+			found.IDs = slices.Compact(slices.Sorted(slices.Values(append(found.IDs, o.Unindexed...))))
+			o.Unindexed = nil // The logout lists until it finds nothing.
+		}
 		if o.Block > 0 && unblocked == nil {
 			unblocked = u.blockIDs(ctx, found.IDs, o.Block)
 		}

@@ -16,15 +16,21 @@ type Exported struct {
 	Partial     bool // Partial is replica.Result.Partial.
 }
 
-// Export loads a key for a copy in another store. That is no use of its session, and changes nothing, unless the key has an unfinished
-// transaction. Export settles that as any read does, because it may have committed a logout.
+// Export loads a key for a copy in another store.
 func (s *Space) Export(ctx context.Context, n Name) (Exported, error) {
-	f, err := s.LookUp(ctx, n, Query{Passive: true})
-	if err == nil && f.hold(model.AttrRedisIntent) != nil {
-		f, err = s.awaitIntent(ctx, n, nil, true)
-	}
+	f, err := s.findPassively(ctx, n)
 	if err != nil {
 		return Exported{}, err
 	}
 	return Exported{Value: s.ValueOf(&f, time.Now()), AgeDeadline: s.ageDeadline(n, f.Session), Partial: f.partial}, nil
+}
+
+// findPassively loads a whole key. That is no use of its session, and changes nothing, unless the key has an unfinished transaction. It
+// settles that as any read does, because the transaction may have committed a logout.
+func (s *Space) findPassively(ctx context.Context, n Name) (Found, error) {
+	f, err := s.LookUp(ctx, n, Query{Passive: true})
+	if err == nil && f.hold(model.AttrRedisIntent) != nil {
+		return s.awaitIntent(ctx, n, nil, true)
+	}
+	return f, err
 }

@@ -50,6 +50,17 @@ func OwnerBefore(v *datatype.Value) Owner {
 	return OwnerIn(v.Stored.Get)
 }
 
+// PresentOwner returns the owner of a stored key, which must be loaded whole. It differs from [OwnerBefore] if the key is older than its
+// user rule.
+func (r Set) PresentOwner(key string, v *datatype.Value) Owner {
+	stored := OwnerBefore(v)
+	user := string(r.UserRuleOf(key).LoadedUser(v))
+	if stored.IsNamed || user == "" {
+		return stored
+	}
+	return r.WithLabel(Owner{User: user, Shown: user, Label: stored.Label, Identity: stored.Identity}, key, v)
+}
+
 // OwnerAfter returns the owner with which v is to be stored. isSet is false if the commit is right without [owner.AddTo].
 func (r Set) OwnerAfter(key string, v *datatype.Value) (after Owner, isSet bool) {
 	if !v.Exists() {

@@ -65,6 +65,9 @@ func (rules pathRules) of(key string) *PathRule {
 	return nil
 }
 
+// HasUserRules reports whether [Set.UserRuleOf] may return a rule for some key.
+func (r Set) HasUserRules() bool { return len(r.users)+len(r.namedUsers) > 0 }
+
 // UserRuleOf returns the rule that says where a key has its user, or nil.
 func (r Set) UserRuleOf(key string) *PathRule {
 	if p := r.users.of(key); p != nil {

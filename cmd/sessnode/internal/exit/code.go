@@ -41,13 +41,13 @@ const Help = `EXIT CODES
        serve and proxy use 3 instead, because a crashed process exits with 2
     3  configuration: an unusable value, a missing or corrupted key or file, no key when listening beyond loopback
     4  network: address in use, no node reachable, timeout; for 'status -wait-safe' and 'drain': not safe or not drained
-       in time; for 'forget': a member did not answer; for 'logout', 'sessions', 'get', 'destroy', 'export' and
-       'events -delete': a member is unreachable, and may hold sessions
+       in time; for 'forget': a member did not answer; for 'logout', 'sessions', 'get', 'destroy', 'export',
+       'reindex' and 'events -delete': a member is unreachable, and may hold sessions
     5  refused: wrong key, wrong cluster, name in use, not allowed with a client key, incompatible protocol version;
        for 'forget': the member is alive; for 'import': some sessions exceed a limit or have an unsupported type, and
        the others were imported; for 'check': not everything can move; for 'open': the data centre is not opened;
        for serve: other nodes have taken the cluster over; for 'export -to': Redis already has keys
-    6  not found: no such session, or it has ended; for 'logout': the user has none;
+    6  not found: no such session, or it has ended; for 'logout': the user has none; for 'reindex': no session has a user;
        for 'forget': no such missing member; for 'archive': no such log; for 'events -delete': no such group;
        for 'export': the application of -app has no sessions; for 'import': no key matches -match
   130  interrupted; for 'chaos run': ended early, with no violation so far

@@ -70,13 +70,17 @@ type Logout struct {
 	Ended   map[string]int // sessions by application
 	Silent  []string       // members that did not answer
 	Partial bool           // a member is unreachable, and may hold other sessions
+
+	Apps       []string       // Apps has the applications that were searched.
+	Unindexed  map[string]int // Unindexed counts, by application, the sessions of other users that are older than their user rule.
+	LacksRules bool           // LacksRules means that the nodes are too old to tell their rules, so that only the index was searched.
 }
 
 // EndUser logs a user out, and refuses the user's logins for the duration of block. The result is valid beside an error.
 func (f *Finder) EndUser(ctx context.Context, user string, block time.Duration) (Logout, error) {
-	done := Logout{Ended: map[string]int{}}
+	done := Logout{Ended: map[string]int{}, Unindexed: map[string]int{}}
 	apps, silent, partial, err := f.Apps(ctx)
-	done.Silent, done.Partial = silent, partial
+	done.Apps, done.Silent, done.Partial = apps, silent, partial
 	if err != nil {
 		return done, err
 	}
@@ -94,6 +98,8 @@ type userLogout struct {
 	user   string
 	handle string // handle names the only device to log out. If it is empty, all are logged out.
 	block  time.Duration
+
+	unindexed []string // unindexed has sessions of the user that the index may lack.
 }
 
 // run adds what it has done to done, also if it fails.
@@ -130,5 +136,5 @@ func (l userLogout) endSessions(ctx context.Context, u sessions.User) (sessions.
 	if l.handle != "" {
 		return u.EndDevice(ctx, l.handle)
 	}
-	return u.LogOut(ctx, sessions.LogoutOptions{Block: l.block})
+	return u.LogOut(ctx, sessions.LogoutOptions{Block: l.block, Unindexed: l.unindexed})
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/replica"
+	"github.com/sessnode/sessnode/wire"
 )
 
 // visit sends a request with a session id through the Go client's manager. It returns the user and the id that the browser has afterwards.
@@ -79,7 +80,8 @@ func TestEndUser(t *testing.T) {
 
 		f := c.finder("")
 		got, err := f.EndUser(t.Context(), "ann", 0)
-		if diff := cmp.Diff(Logout{Ended: map[string]int{"shop": 1, "blog": 1}}, got); err != nil || diff != "" {
+		want := Logout{Ended: map[string]int{"shop": 1, "blog": 1}, Apps: []string{"blog", "shop"}, Unindexed: map[string]int{}}
+		if diff := cmp.Diff(want, got); err != nil || diff != "" {
 			t.Errorf("%v; (-want +got):\n%s", err, diff)
 		}
 		for _, id := range []string{former, renewed, switched} {
@@ -156,6 +158,21 @@ func TestLogoutInAPartition(t *testing.T) {
 		}
 		if got, err := f.EndUser(t.Context(), "ann", 0); err != nil || got.Partial || len(got.Silent) > 0 {
 			t.Errorf("logout after the heal: %+v, %v", got, err)
+		}
+	})
+}
+
+func TestAppsWithoutUsers(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.create("shop", goID, "ann")
+		c.redis(0, "blog", "SET sess:"+expressID+" v")
+		clientKey, err := wire.DevelopmentKey().ClientKey()
+		c.must(err)
+		for _, f := range []*Finder{c.finder(""), c.finderWith("", clientKey)} {
+			got, err := f.AppsWithoutUsers(t.Context(), Logout{Apps: []string{"blog", "shop", "shpo"}})
+			if err != nil || strings.Join(got, " ") != "blog shpo" {
+				t.Errorf("got %q, %v, want blog and shpo", got, err)
+			}
 		}
 	})
 }

@@ -24,6 +24,9 @@ type Scope struct {
 	Database   int           // Database is a Redis database, or AnyDatabase for all.
 	LaravelEnv string        // the file with the key of Laravel's cookies
 	Patience   time.Duration // with slots that have no primary
+
+	// RulesInUse returns the rules for an application's Redis keys. It fails with errors.ErrUnsupported if the nodes are too old to tell.
+	RulesInUse func(ctx context.Context, c *client.Client, app string) ([]redis.Rules, error)
 }
 
 // AnyDatabase stands for all Redis databases.

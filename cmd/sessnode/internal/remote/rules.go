@@ -9,6 +9,7 @@ import (
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/internal/redis/rulereport"
+	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -40,12 +41,39 @@ func Rules(ctx context.Context, c *client.Client) (rules flagvalue.RedisRules, e
 	return rules, nil
 }
 
+// RulesInUse returns each set of rules that a member, or a running proxy of an application, was given. It fails with
+// errors.ErrUnsupported if the nodes are too old to tell.
+func RulesInUse(ctx context.Context, c *client.Client, app string) (all []redis.Rules, err error) {
+	answers := AskAll[rulereport.InUse](ctx, c, rulereport.SettingsCommand, app)
+	if len(Values(answers)) == 0 {
+		if err := whyNoRules(answers); !errors.Is(err, ErrNoRules) {
+			return nil, err
+		}
+		return nil, errors.ErrUnsupported
+	}
+	isKnown := map[uint32]bool{}
+	for _, answer := range Values(answers) {
+		for _, s := range append(answer.OfProxies, answer.Settings) {
+			if s.IsEmpty() || isKnown[s.Digest] {
+				continue
+			}
+			isKnown[s.Digest] = true
+			var rules flagvalue.RedisRules
+			if err := rules.Adopt(s); err != nil {
+				return nil, fmt.Errorf("this release cannot read the rules of a node or proxy, so upgrade it to theirs: %w", err)
+			}
+			all = append(all, rules.Rules)
+		}
+	}
+	return all, nil
+}
+
 // IsUnknownCommand reports whether a node has refused an admin command as an earlier release does. The refusal depends on the key.
 func IsUnknownCommand(err error) bool {
 	return errors.Is(err, replica.ErrForbidden) || errors.Is(err, replica.ErrBadRequest)
 }
 
-func whyNoRules(answers []Reply[rulereport.Settings]) (err error) {
+func whyNoRules[T any](answers []Reply[T]) (err error) {
 	for _, a := range answers {
 		if IsUnknownCommand(a.Err) {
 			return ErrNoRules

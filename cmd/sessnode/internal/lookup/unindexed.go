@@ -1,0 +1,65 @@
+package lookup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/redis/userscan"
+	"github.com/sessnode/sessnode/redis"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// EndUnindexed completes [Finder.EndUser] with the sessions that are older than their user rule, and adds them to done. It must read all
+// sessions that have such a rule, so it comes second.
+func (f *Finder) EndUnindexed(ctx context.Context, user string, block time.Duration, done *Logout) (err error) {
+	for _, app := range done.Apps {
+		logout := userLogout{store: f.client, redis: f.redis, user: user, block: block}
+		err = cmp.Or(err, f.endUnindexedIn(ctx, app, logout, done))
+	}
+	if err != nil {
+		return fmt.Errorf("the user may still have sessions that are older than their user rule: %w", err)
+	}
+	return nil
+}
+
+func (f *Finder) endUnindexedIn(ctx context.Context, app string, logout userLogout, done *Logout) error {
+	inUse, err := f.RulesInUse(ctx, f.client, app)
+	if errors.Is(err, errors.ErrUnsupported) {
+		done.LacksRules = true
+		return nil
+	}
+	for _, rules := range inUse {
+		found, scanErr := f.scanUsers(ctx, rules, userscan.Options{App: app, User: logout.user})
+		done.Partial = done.Partial || found.Partial
+		if found.Unindexed > 0 {
+			done.Unindexed[app] = found.Unindexed
+		}
+		// This asks the index again, because a request may have put a session there and moved it to a slot that the scan had passed.
+		logout.unindexed = found.IDs
+		err = cmp.Or(err, scanErr, logout.run(ctx, []string{app}, done))
+	}
+	return err
+}
+
+// Reindex stores the user that the present rules find in each session of an application. The result is valid beside an error.
+func (f *Finder) Reindex(ctx context.Context, app string) (userscan.Result, error) {
+	inUse, err := f.RulesInUse(ctx, f.client, app)
+	switch {
+	case errors.Is(err, errors.ErrUnsupported):
+		return userscan.Result{}, exit.Explain(replica.ErrForbidden, "the nodes are too old to tell their rules: upgrade them first")
+	case err != nil || len(inUse) == 0:
+		return userscan.Result{}, err
+	case len(inUse) > 1:
+		return userscan.Result{}, exit.Configf("the nodes and proxies of application %q have different rules, which 'sessnode status' "+
+			"shows: restart them with the same rules, and repeat the command", app)
+	}
+	return f.scanUsers(ctx, inUse[0], userscan.Options{App: app, Reindex: true})
+}
+
+func (f *Finder) scanUsers(ctx context.Context, rules redis.Rules, options userscan.Options) (userscan.Result, error) {
+	return redis.New(redis.Config{Store: f.client, CurrentLifetimeMax: f.client.LifetimeMax, Rules: rules}).ScanUsers(ctx, options)
+}
