@@ -29,10 +29,11 @@ type primaryState struct {
 	deliveries    map[string]*delivery // deliveries tracks the delivery of events, by model.QueueName.
 	expiringBytes int                  // expiringBytes is the slot's part of Upkeep.expiringBytes.
 
-	inboundOffers []*inboundOffer // inboundOffers has one for each node that is offering its sessions.
-	mergedChunks  []mergedChunk   // mergedChunks holds at most mergedChunksMax chunks of those offers, oldest first.
-	heldChunks    []heldChunk     // heldChunks holds the chunks that wait for cold sessions, one for each node.
-	duplicates    duplicates      // duplicates holds those found in merging inbound offers.
+	inboundOffers  []*inboundOffer // inboundOffers has one for each node that is offering its sessions.
+	mergedChunks   []mergedChunk   // mergedChunks holds at most mergedChunksMax chunks of those offers, oldest first.
+	heldChunks     []heldChunk     // heldChunks holds the chunks that wait for cold sessions, one for each node.
+	duplicates     duplicates      // duplicates holds those found in merging inbound offers.
+	mergedVersions map[uint64]bool // mergedVersions holds the fingerprints of noteMerged, until the next Check after the offers.
 
 	// reviewedChange is the Clock.changedAt for which reviewAfterSkip has run.
 	reviewedChange time.Duration
