@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/sessnode/sessnode/replica"
@@ -12,30 +13,39 @@ import (
 // awaited holds the causes of that mark. Each outlasts the members' return, because they must first offer their sessions.
 type awaited struct {
 	members lingering // members holds while such members exist.
-	// logins holds while they may be the side on which visitors log in. That is so if this node serves as a minority, or as a half that
-	// clients have not been using for Config.MinorityWait.
+	// logins holds while they may be the side on which visitors log in. That is so while this node serves as a minority. It is also so if
+	// the clients fell silent with those members, until Config.MinorityWait after the first has returned.
 	logins lingering
 
-	usedSince, usedAt time.Duration // These are the Instant.Mono of the first request after a pause, and of the last one.
+	silent      int           // silent counts those members.
+	silentSince time.Duration // silentSince is the Instant.Mono at which that count last rose.
+	usedAt      time.Duration // usedAt is the Instant.Mono of the first request since then, or zero.
 }
 
-// noteUse records a request. One that comes after a pause may be the first since the network is back.
+// noteUse records a request. It skips those just after the members fell silent, whose visitors may have come before that.
 func (c *Core) noteUse(now replica.Instant) {
 	a := &c.awaited
-	if now.Mono-a.usedAt > c.cfg.suspectAfter() {
-		a.usedSince = now.Mono
+	if a.usedAt == 0 && now.Mono-a.silentSince > c.cfg.suspectAfter() {
+		a.usedAt = now.Mono
 	}
-	a.usedAt = now.Mono
 }
 
 func (c *Core) tickAwaited(now replica.Instant) {
 	a := &c.awaited
 	reached, silent := c.countReach(now, func(p *peer) bool { return now.Mono-p.droppedAt < c.cfg.RecoverWait })
-	isInUse := now.Mono-a.usedAt <= c.cfg.suspectAfter() && now.Mono-a.usedSince > c.cfg.MinorityWait
-	isUnusedHalf := reached == silent && !isInUse
+	if silent > a.silent {
+		a.silentSince, a.usedAt = now.Mono, 0
+	}
+	a.silent = silent
+	othersWait := c.cfg.MinorityWait / 2 // The others may have noticed the outage sooner.
+	if reached == silent {
+		othersWait = 0
+	}
+	usedAt := cmp.Or(a.usedAt, now.Mono)
+	wasDeserted := silent > 0 && usedAt-a.silentSince >= othersWait && now.Mono-usedAt < c.cfg.MinorityWait
 	until := now.Mono + 2*c.cfg.LostAfter
 	a.members.set(silent > 0, until)
-	a.logins.set((reached < silent || isUnusedHalf) && !c.SitsOut(now), until)
+	a.logins.set((reached < silent || wasDeserted) && !c.SitsOut(now), until)
 }
 
 // awaitsSessions returns replica.Result.Awaited for a session that a slot lacks.
