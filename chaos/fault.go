@@ -25,12 +25,13 @@ type activeFault struct {
 	end func(ctx context.Context) (dropped uint64, err error)
 
 	// For the history.
-	kind      string        // as in history.Fault
-	since     time.Duration // zero: the time of injection
-	targets   []string
-	zone      string // as in history.Fault
-	note      string
-	finalNote func() string // if not nil, returns a further note after end
+	kind       string        // as in history.Fault
+	since      time.Duration // zero: the time of injection
+	targets    []string
+	shownSides [][]string // shownSides becomes history.Fault.Sides.
+	zone       string     // as in history.Fault
+	note       string
+	finalNote  func() string // if not nil, returns a further note after end
 
 	// harm, if not nil, is called after end. It describes what trouble on a host has broken.
 	harm func(ctx context.Context) []string
@@ -42,7 +43,7 @@ type activeFault struct {
 	missed func(dropped uint64) bool
 
 	isPartition bool
-	sides       [][]string // sides lists the sides of a partition. It is nil unless there are two separate ones.
+	sides       [][]string // sides lists the sides of a partition. It is nil unless they are separate.
 }
 
 // playSchedule injects the faults that are due within length, and returns after the last one. They end within length unless they started
@@ -159,8 +160,8 @@ func (s *runState) inject(ctx context.Context, step Step, whole time.Duration) {
 	ending := s.now()
 	resumed, probeNote := endProbe(begun, ending)
 	dropped, err := fault.end(context.WithoutCancel(ctx))
-	f := history.Fault{Kind: fault.kind, Whom: fault.targets, From: from, Until: s.now(), Whole: whole, Dropped: int64(dropped), InFlight: inFlight,
-		Begun: int(s.tally.asked.Load() - asked), Note: joinNotes(fault.note, probeNote), Zone: fault.zone, Illness: fault.illness}
+	f := history.Fault{Kind: fault.kind, Whom: fault.targets, Sides: fault.shownSides, From: from, Until: s.now(), Whole: whole, Dropped: int64(dropped),
+		InFlight: inFlight, Begun: int(s.tally.asked.Load() - asked), Note: joinNotes(fault.note, probeNote), Zone: fault.zone, Illness: fault.illness}
 	if fault.since > 0 {
 		f.From = fault.since
 	}

@@ -19,6 +19,7 @@ const flapEvery = 500 * time.Millisecond
 func (s *runState) beginNetworkFault(step Step) (activeFault, error) {
 	fault := activeFault{kind: string(step.Kind), targets: slices.Concat(step.Whom, step.Against), isPartition: !isMild[step.Kind]}
 	if len(step.Against) > 0 {
+		fault.shownSides = [][]string{step.Whom, step.Against}
 		step.Whom = s.zoning.expand(step.Whom)
 		step.Against = slices.Concat(s.zoning.expand(step.Against), spareNames(len(s.Founders))) // spares are on the second side
 	}
@@ -28,7 +29,10 @@ func (s *runState) beginNetworkFault(step Step) (activeFault, error) {
 	case Isolate:
 		fault.kind = history.Cut
 		alone, others := s.isolationSides(step.Whom[0])
+		fault.shownSides = [][]string{alone, {otherNodes}}
 		return s.cut(fault, alone, others)
+	case Outage:
+		return s.cutAll(fault)
 	case Pull:
 		return s.pull(fault, step.Whom[0])
 	case OneWay:
@@ -50,6 +54,12 @@ func (s *runState) cut(fault activeFault, a, b []string) (activeFault, error) {
 		fault.sides = [][]string{a, b} // otherwise a node on neither side may forward requests
 	}
 	return s.cutLinks(fault, lab.Between(a, b, false))
+}
+
+// cutAll makes every node and every client a side of its own.
+func (s *runState) cutAll(fault activeFault) (activeFault, error) {
+	fault.sides = slices.Collect(slices.Chunk(s.allNames(), 1))
+	return s.cutLinks(fault, lab.Outgoing(s.allNames()...))
 }
 
 // cutLinks cuts links.

@@ -97,7 +97,7 @@ func (k *manualLab) apply(ctx context.Context, o Order) ([]string, error) {
 	switch o.Do {
 	case Heal:
 		return k.heal(ctx, o.Whom)
-	case Resume, Start:
+	case Resume, Start, Restart:
 		names, err := fullNames(o.Whom, len(k.Founders))
 		if err != nil {
 			return nil, err
@@ -107,6 +107,9 @@ func (k *manualLab) apply(ctx context.Context, o Order) ([]string, error) {
 		}
 		if o.Do == Start {
 			return k.startNode(k.Founders.Named(names[0]))
+		}
+		if o.Do == Restart {
+			return k.restartNode(k.Founders.Named(names[0]))
 		}
 		f := k.findFault(names[0], Pause)
 		if f == nil {
@@ -133,7 +136,7 @@ func (k *manualLab) checkFault(s *Step) error {
 		return k.checkKills(k.nodesOf(s.Whom[0]))
 	}
 	switch s.Kind {
-	case Kill, Pause, Pull, FullDisc, ReadOnlyDisc, HungDisc, SlowDisc, TornDisc, OldDisc, GoneDisc, DamagedDisk:
+	case Kill, Pause, Pull, SlowNode, FullDisc, ReadOnlyDisc, HungDisc, SlowDisc, TornDisc, OldDisc, GoneDisc, DamagedDisk:
 	case AwayArchive:
 		if k.findFault(Everybody, s.Kind) != nil {
 			return fmt.Errorf("%w: the archive is away already", ErrOrder)
@@ -253,6 +256,19 @@ func (k *manualLab) startNode(m *child.Process) ([]string, error) {
 		}
 	}
 	return []string{"started " + m.Name}, nil
+}
+
+// restartNode stops a node gracefully, and starts it again.
+func (k *manualLab) restartNode(m *child.Process) ([]string, error) {
+	if err := k.checkKills(child.Group{m}); err != nil {
+		return nil, err
+	}
+	if k.findFault(m.Name, Pause) != nil {
+		return nil, fmt.Errorf("%w: %s is paused: resume it first", ErrOrder, m.Name)
+	}
+	note, _ := drain(m) // The note says whether the drain has succeeded.
+	started, err := k.startNode(m)
+	return append([]string{"stopped " + m.Name + ": " + note}, started...), err
 }
 
 // heal ends the faults of the named nodes, or all faults if none is named, and starts those nodes that are down.

@@ -13,7 +13,7 @@ import (
 	"github.com/sessnode/sessnode/chaos/control"
 )
 
-// Kinds of orders besides the faults in manualKinds.
+// Kinds of orders besides Restart and the faults in manualKinds.
 const (
 	Resume Kind = "resume" // one node: ends its pause
 	Start  Kind = "start"  // one node that is down: restarts it
@@ -22,7 +22,7 @@ const (
 )
 
 // manualKinds are the faults that an order can start.
-var manualKinds = []Kind{Kill, Pause, Cut, OneWay, Pull, Loss, Delay, Reorder, MTU, EgressDrop, NoRoute, Rebind, Blackout, PowerCut,
+var manualKinds = []Kind{Kill, Pause, Cut, OneWay, Pull, Outage, SlowNode, Loss, Delay, Reorder, MTU, EgressDrop, NoRoute, Rebind, Blackout, PowerCut,
 	FullDisc, ReadOnlyDisc, HungDisc, SlowDisc, TornDisc, OldDisc, GoneDisc, DamagedDisk, Disaster, AwayArchive}
 
 // ErrOrder means that an order is invalid or cannot be executed now. Its text says why.

@@ -134,7 +134,7 @@ func (v *view) layOutFaults(h *history.History, x func(time.Duration) float64) {
 		}
 		free[row] = until
 		v.Faults = append(v.Faults, rect{x(f.From), float64(row * rowHeight), max(x(until-f.From), 2), rowHeight - 2, "fault",
-			fmt.Sprintf("%s %s: %s", f.Kind, strings.Join(f.Whom, ", "), effectOf(&f))})
+			fmt.Sprintf("%s %s: %s", f.Kind, targetText(f), effectOf(&f))})
 	}
 	for _, s := range h.Splits {
 		end, text := s.Merged, "partition, until the nodes were one cluster again"
@@ -161,7 +161,7 @@ var page = template.Must(template.New("report").Funcs(template.FuncMap{
 	"discarded": (*Result).discardedText,
 	"exempt":    exemptText,
 	"effect":    func(f history.Fault) string { return effectOf(&f) },
-	"list":      func(names []string) string { return strings.Join(names, ", ") },
+	"target":    targetText,
 	"share": func(part, whole int) string {
 		return fmt.Sprintf("%.2f %%", 100*float64(part)/float64(max(whole, 1)))
 	},

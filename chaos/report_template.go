@@ -34,14 +34,14 @@ code, pre { font: 12px/1.4 ui-monospace, monospace } details { margin: .4em 0 } 
 <p class="note">A case is exempt if a fault would have excused a wrong result. The higher that share, the less the check has proved.</p>
 {{range .Verdicts}}{{if or .Violations .Open}}<h3>{{.Guarantee}} {{.Check}}: {{.Result}}</h3>
 {{range .Violations}}<details open><summary class="violated">{{.Text}}</summary>
-<table><tr><th>#<th>Client<th>What<th>Attribute<th>Input<th>Outcome<th>Output<th>Stamp<th>Copies<th>From<th>Until</tr>
+<table><tr><th>#<th>Client<th>What<th>Attribute<th>Input<th>Outcome<th>Output<th>Timestamp<th>Copies<th>From<th>Until</tr>
 {{range .Operations}}<tr><td>{{.ID}}<td>{{.Client}}<td>{{.Kind}}<td>{{.Attr}}<td>{{.Input}}<td>{{.Outcome}} {{.Gone}} {{.Error}}<td>{{.Output}}<td><code>{{.Stamp}}{{.Granted}}</code><td>{{.Copies}}<td>{{seconds .Invoked}}<td>{{seconds .Returned}}</tr>
 {{end}}</table></details>{{end}}
 {{range .Open}}<p class="undecided">{{.}}</p>{{end}}{{end}}{{end}}
 
 <h2>Faults</h2>
 <table><tr><th>Fault<th>Target<th>From<th>Until<th>Longest gap<th>Effect</tr>
-{{range .Availability.Faults}}<tr><td>{{.Fault.Kind}}<td>{{list .Fault.Whom}}<td>{{seconds .Fault.From}}<td>{{seconds .Fault.Until}}<td>{{gap .Longest}}<td>{{effect .Fault}}</tr>
+{{range .Availability.Faults}}<tr><td>{{.Fault.Kind}}<td>{{target .Fault}}<td>{{seconds .Fault.From}}<td>{{seconds .Fault.Until}}<td>{{gap .Longest}}<td>{{effect .Fault}}</tr>
 {{end}}</table>
 
 <h2>Availability</h2>
@@ -51,7 +51,7 @@ code, pre { font: 12px/1.4 ui-monospace, monospace } details { margin: .4em 0 } 
 {{if discarded .Result}}<h2 id="discarded">Discarded writes</h2>
 <p class="note">These writes lost when the sides of a partition merged. G5 allows that if the nodes list them. To prevent it, use <code>-split guard</code>.</p>
 {{range .Unlisted}}<p class="undecided">There may be more: {{.}}.</p>{{end}}
-<table><tr><th>Session<th>Attribute<th>Discarded stamp<th>Kept stamp<th>Reason<th>Listed by</tr>
+<table><tr><th>Session<th>Attribute<th>Discarded timestamp<th>Kept timestamp<th>Reason<th>Listed by</tr>
 {{range .Discarded}}<tr><td><code>{{.Session}}</code><td>{{.Attr}}<td><code>{{.Lost}}</code><td><code>{{.Kept}}</code><td>{{.Why}}<td>{{.Node}}</tr>
 {{end}}</table>{{end}}
 {{if .Schedule}}<h2>Schedule</h2><pre>{{range .Schedule}}{{.}}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/check"
+	"github.com/sessnode/sessnode/chaos/history"
 )
 
 // exemptShareMax is the share of exempt cases above which the report warns of a check.
@@ -53,7 +54,7 @@ func exemptText(v check.Verdict) string {
 func (r *Result) printFaults(w io.Writer) {
 	fmt.Fprintln(w, "\nFAULT\tTARGET\tFROM\tUNTIL\tLONGEST GAP\tEFFECT")
 	for _, f := range r.Availability.Faults {
-		fmt.Fprintf(w, "%s\t%s\t%.1f s\t%.1f s\t%s\t%s\n", f.Fault.Kind, shortList(f.Fault.Whom), f.Fault.From.Seconds(),
+		fmt.Fprintf(w, "%s\t%s\t%.1f s\t%.1f s\t%s\t%s\n", f.Fault.Kind, targetText(f.Fault), f.Fault.From.Seconds(),
 			f.Fault.Until.Seconds(), gapText(f.Longest), effectOf(&f.Fault))
 	}
 }
@@ -73,6 +74,18 @@ func gapText(g check.Gap) string {
 		return fmt.Sprintf("%.2f s", g.Length.Seconds())
 	}
 	return fmt.Sprintf("%.2f s, to the end", g.Length.Seconds())
+}
+
+// targetText names what a fault has hit. The sides of a cut are never abbreviated.
+func targetText(f history.Fault) string {
+	if len(f.Sides) == 0 {
+		return shortList(f.Whom)
+	}
+	var sides []string
+	for _, side := range f.Sides {
+		sides = append(sides, strings.Join(side, ","))
+	}
+	return strings.Join(sides, " / ")
 }
 
 // shortList joins names, and abbreviates a long list.
@@ -124,7 +137,7 @@ func (r *Result) caveats() []string {
 	}
 	for _, f := range r.Availability.Faults {
 		if !f.Fault.Bit() {
-			all = append(all, fmt.Sprintf("%s of %s at %.1f s had no effect", f.Fault.Kind, shortList(f.Fault.Whom), f.Fault.From.Seconds()))
+			all = append(all, fmt.Sprintf("%s of %s at %.1f s had no effect", f.Fault.Kind, targetText(f.Fault), f.Fault.From.Seconds()))
 		}
 	}
 	for _, text := range r.Skipped {
@@ -148,6 +161,19 @@ func (r *Result) caveats() []string {
 
 // Summary returns the result as one sentence.
 func (r *Result) Summary() string {
+	var longest check.Gap
+	for _, s := range r.Availability.Workloads {
+		if s.Longest.Length > longest.Length {
+			longest = s.Longest
+		}
+	}
+	if len(r.Availability.Faults) == 0 || longest.Length == 0 {
+		return r.verdictText()
+	}
+	return fmt.Sprintf("%s; the longest gap without an answer was %.2f s, from %.1f s on", r.verdictText(), longest.Length.Seconds(), longest.From.Seconds())
+}
+
+func (r *Result) verdictText() string {
 	again := fmt.Sprintf("seed %d", r.Run.Seed)
 	switch violated, undecided := r.Violations(), r.Undecided(); {
 	case violated > 0:

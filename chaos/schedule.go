@@ -29,6 +29,7 @@ const (
 	Bridge  Kind = "bridge"  // a node, or primary: the only one that reaches both halves of the others
 	Flap    Kind = "flap"    // SIDE/SIDE: repeatedly cut and restored
 	Pull    Kind = "pull"    // a node, or primary: its network cable is unplugged
+	Outage  Kind = "outage"  // *: the whole network drops every packet, between nodes and clients alike
 	Rolling Kind = "rolling" // *: each node restarts in turn, and is down for the duration
 
 	SlowNode     Kind = "slow-node"     // a node, or primary: its round trip to all others is 300 ms
@@ -89,7 +90,7 @@ var isMild = map[Kind]bool{Loss: true, Delay: true, Duplicate: true, Reorder: tr
 var stopAll = []Kind{Blackout, PowerCut, Disaster, DamagedArchive, StaggeredRestart}
 
 // partitions are the kinds that partition the network.
-var partitions = []Kind{Cut, Isolate, OneWay, Ring, Bridge, Flap, Pull}
+var partitions = []Kind{Cut, Isolate, OneWay, Ring, Bridge, Flap, Pull, Outage}
 
 // Limits of a schedule.
 const (
@@ -109,6 +110,8 @@ const (
 
 // ErrSchedule means that a schedule is invalid. Its text says which line and why.
 var ErrSchedule = errors.New("bad schedule")
+
+var errUnknownKind = errors.New("unknown kind")
 
 // Step is one fault of a schedule.
 type Step struct {
@@ -265,7 +268,7 @@ func (s *Step) validate() error {
 		if sided || !alone || !isNode(s.Whom[0]) || s.Kind == Join && s.Whom[0] == BusyPrimary {
 			return errors.New("name one node, or primary")
 		}
-	case Ring, Rolling, StopReading, Blackout, PowerCut, Disaster, AwayArchive, DamagedArchive, StaggeredRestart:
+	case Ring, Outage, Rolling, StopReading, Blackout, PowerCut, Disaster, AwayArchive, DamagedArchive, StaggeredRestart:
 		if sided || !alone || s.Whom[0] != Everybody {
 			return errors.New("write *: this fault affects all nodes")
 		}
@@ -278,7 +281,7 @@ func (s *Step) validate() error {
 			return errors.New("name one node or client, or *")
 		}
 	default:
-		return fmt.Errorf("unknown kind %q", s.Kind)
+		return fmt.Errorf("%w %q", errUnknownKind, s.Kind)
 	}
 	return s.validateNumbers()
 }

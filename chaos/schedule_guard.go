@@ -8,10 +8,13 @@ import (
 // packetFaults are the network faults that are not partitions.
 var packetFaults = []Kind{Loss, Delay, Duplicate, Reorder}
 
+// drawnPartitions are the partitions of random schedules. Another kind would change the faults of every seed.
+var drawnPartitions = []Kind{Cut, Isolate, OneWay, Ring, Bridge, Flap, Pull}
+
 // drawForGuard is Draw for nodes under guard. Most faults are network partitions. They are short and close together, because violations
 // are most likely when they start and when they heal.
 func (o Options) drawForGuard(seed uint64, nodes, clients int, length time.Duration) Schedule {
-	kinds, joins := slices.Concat(partitions, []Kind{Pause, Restart}), []Kind(nil)
+	kinds, joins := slices.Concat(drawnPartitions, []Kind{Pause, Restart}), []Kind(nil)
 	switch {
 	case o.Redis: // the Redis checks excuse no crash
 	case o.Archive:

@@ -36,7 +36,7 @@ func TestDrawForGuard(t *testing.T) {
 			if err := o.Validate(); err != nil {
 				t.Fatal(err)
 			}
-			for _, want := range partitions {
+			for _, want := range drawnPartitions {
 				if !slices.ContainsFunc(o.Schedule, func(s Step) bool { return s.Kind == want }) {
 					t.Errorf("got no %s in\n%v", want, o.Schedule)
 				}

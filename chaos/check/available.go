@@ -11,7 +11,10 @@ func (j *Judge) Available() Verdict {
 		return v.done()
 	}
 	for _, f := range j.Availability().Faults {
-		limit := j.limits.Gaps[f.Fault.Kind]
+		limit, isNamed := j.limits.Gaps[f.Fault.Kind]
+		if !isNamed {
+			limit = j.limits.Gaps["*"]
+		}
 		if limit == 0 || f.Longest.Session == "" {
 			continue
 		}

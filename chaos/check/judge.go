@@ -105,6 +105,9 @@ func (j *Judge) All() []Verdict {
 	var all []Verdict
 	if j.h.Run.Redis {
 		all = j.redis()
+		if len(j.limits.Gaps) > 0 {
+			all = append(all, j.Available())
+		}
 	} else {
 		all = []Verdict{
 			j.Lost(), j.Resurrected(), j.Locks(), j.Stale(), j.Linearizable(), j.Healed(), j.Counters(), j.Expiry(), j.Converged(),

@@ -27,7 +27,7 @@ type Limits struct {
 	// Search limits the total time of the linearizability search over all registers. Default 30 s.
 	Search time.Duration
 	// Gaps limits how long a fault may leave a session without an answer, by the kind of fault: for example 1.6 s for
-	// history.Kill. Kinds that are missing or zero have no limit.
+	// history.Kill. The key "*" stands for the kinds that are missing. Zero means no limit.
 	Gaps map[string]time.Duration
 }
 

@@ -64,6 +64,9 @@ type Fault struct {
 	Missed   bool          `json:"missed,omitempty"`    // it is known to have had no effect, whatever was in flight
 	Note     string        `json:"note,omitempty"`
 
+	// Sides has the two sides of a cut, for the report. The checkers read those of the Split.
+	Sides [][]string `json:"sides,omitempty"`
+
 	// Zone is set for a Kill of all nodes of that zone, at a time when the copies of every slot were in different zones.
 	Zone string `json:"zone,omitempty"`
 

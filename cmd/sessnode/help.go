@@ -8,6 +8,7 @@ import (
 
 	"github.com/peterbourgon/ff/v3/ffcli"
 
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/chaoscmd"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
@@ -55,27 +56,20 @@ func helpCommand(std *display.Streams, root *ffcli.Command) *ffcli.Command {
 	}
 }
 
-// helpText returns the help of command c. The help of root lists the commands by task, and that of serve its flags.
+// helpText returns the help of command c. The help of root and chaos lists the commands by task, and that of serve its flags.
 func helpText(root, c *ffcli.Command) string {
 	if c.Name == "serve" {
 		head := *c
 		head.FlagSet = cli.NewFlags(c.Name)
 		return ffcli.DefaultUsageFunc(&head) + "\nFLAGS\n" + cli.GroupedFlags(c.FlagSet, serve.FlagGroups)
 	}
-	if c != root {
-		return ffcli.DefaultUsageFunc(c)
+	if c.Name == "chaos" {
+		return cli.GroupedHelp(c, chaoscmd.Groups(new(display.Streams)))
 	}
-	head := *root
-	head.Subcommands = nil
-	var text strings.Builder
-	text.WriteString(ffcli.DefaultUsageFunc(&head) + "\nSUBCOMMANDS\n")
-	for _, group := range commandGroups(new(display.Streams), root) {
-		fmt.Fprintf(&text, "\n%s:\n", group.title)
-		for _, sub := range group.commands {
-			fmt.Fprintf(&text, "  %-10s  %s\n", sub.Name, sub.ShortHelp)
-		}
+	if c == root {
+		return cli.GroupedHelp(c, commandGroups(new(display.Streams), root))
 	}
-	return text.String()
+	return ffcli.DefaultUsageFunc(c)
 }
 
 // manual returns the help of all commands as one page for man(1). It has no date, so that equal versions have equal pages.
@@ -90,8 +84,8 @@ func manual(root *ffcli.Command) string {
 	m.section("DESCRIPTION")
 	m.text(root.LongHelp)
 	for _, group := range commandGroups(new(display.Streams), root) {
-		m.section("COMMANDS TO " + strings.ToUpper(group.title))
-		m.commands(group.commands)
+		m.section("COMMANDS TO " + strings.ToUpper(group.Title))
+		m.commands(group.Commands)
 	}
 	m.section("EXIT STATUS")
 	_, codes, _ := strings.Cut(exit.Help, "\n")

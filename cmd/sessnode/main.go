@@ -96,30 +96,21 @@ func rootCommand(std *display.Streams) *ffcli.Command {
 			return exit.Usagef("name a command: see 'sessnode help'")
 		},
 	}
-	for _, group := range commandGroups(std, root) {
-		root.Subcommands = append(root.Subcommands, group.commands...)
-	}
+	root.Subcommands = cli.CommandsOf(commandGroups(std, root))
 	return root
 }
 
-// commandGroup holds the commands for one task.
-type commandGroup struct {
-	title    string
-	commands []*ffcli.Command
-}
-
 // commandGroups returns the subcommands of root, in the order of the help and the man page.
-func commandGroups(std *display.Streams, root *ffcli.Command) []commandGroup {
-	group := func(title string, commands ...*ffcli.Command) commandGroup { return commandGroup{title, commands} }
-	return []commandGroup{
-		group("Set up and run", serveCommand(std), proxyCommand(std), keygenCommand(std), configCommand(std)),
-		group("Monitor a cluster", statusCommand(std), membersCommand(std), slotsCommand(std), topCommand(std), conflictsCommand(std), probeCommand(std)),
-		group("Find and end sessions", sessionsCommand(std), getCommand(std), destroyCommand(std), logoutCommand(std), reindexCommand(std),
+func commandGroups(std *display.Streams, root *ffcli.Command) []cli.CommandGroup {
+	return []cli.CommandGroup{
+		cli.Group("Set up and run", serveCommand(std), proxyCommand(std), keygenCommand(std), configCommand(std)),
+		cli.Group("Monitor a cluster", statusCommand(std), membersCommand(std), slotsCommand(std), topCommand(std), conflictsCommand(std), probeCommand(std)),
+		cli.Group("Find and end sessions", sessionsCommand(std), getCommand(std), destroyCommand(std), logoutCommand(std), reindexCommand(std),
 			eventsCommand(std)),
-		group("Resize a cluster", ringCommand(std), drainCommand(std), forgetCommand(std)),
-		group("Migrate, back up and restore", checkCommand(std), importCommand(std), exportCommand(std), diskCommand(std), archiveCommand(std), openCommand(std)),
-		group("Try and test", demoCommand(std), shopCommand(std), cli.WithBothSpellings(benchCommand(std)), cli.WithBothSpellings(chaosCommand(std))),
-		group("Get help", helpCommand(std, root), versionCommand(std), completionCommand(std, root)),
+		cli.Group("Resize a cluster", ringCommand(std), drainCommand(std), forgetCommand(std)),
+		cli.Group("Migrate, back up and restore", checkCommand(std), importCommand(std), exportCommand(std), diskCommand(std), archiveCommand(std), openCommand(std)),
+		cli.Group("Try and test", demoCommand(std), shopCommand(std), cli.WithBothSpellings(benchCommand(std)), cli.WithBothSpellings(chaosCommand(std))),
+		cli.Group("Get help", helpCommand(std, root), versionCommand(std), completionCommand(std, root)),
 	}
 }
 

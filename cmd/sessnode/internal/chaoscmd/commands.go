@@ -5,13 +5,15 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"slices"
+	"strings"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
 
 	"github.com/sessnode/sessnode/chaos"
+	"github.com/sessnode/sessnode/chaos/check"
 	"github.com/sessnode/sessnode/chaos/control"
 	"github.com/sessnode/sessnode/chaos/lab"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
@@ -19,8 +21,20 @@ import (
 
 // All returns the subcommands of sessnode chaos.
 func All(std *display.Streams) []*ffcli.Command {
-	return slices.Concat([]*ffcli.Command{chaosRunCommand(std), chaosJudgeCommand(std), chaosLabCommand(std)}, faultCommands(std),
-		[]*ffcli.Command{chaosCleanCommand(std)})
+	status := chaosShowCommand(std)
+	status.Name, status.ShortUsage, status.ShortHelp = "status", "sessnode chaos status [-json|-env] [-lab NAME]", "the same as show"
+	return append(cli.CommandsOf(Groups(std)), status)
+}
+
+// Groups returns the subcommands that the help lists.
+func Groups(std *display.Streams) []cli.CommandGroup {
+	return []cli.CommandGroup{
+		cli.Group("Get a verdict", chaosRunCommand(std), chaosJudgeCommand(std)),
+		cli.Group("Run a lab", chaosLabCommand(std), chaosShowCommand(std), healCommand(std), chaosCleanCommand(std)),
+		cli.Group("Break the lab's network", networkCommands(std)...),
+		cli.Group("Stop and start its nodes", processCommands(std)...),
+		cli.Group("Break its disks and its archive", diskCommands(std)...),
+	}
 }
 
 // explainChaos classifies an error of package chaos for its exit code, and adds the remedy.
@@ -60,4 +74,15 @@ func chaosReport(std *display.Streams, r *chaos.Result, asJSON bool, dir string)
 func defineNetwork(flags *flag.FlagSet, network *string) {
 	flagvalue.DefineChoice(flags, network, "network", chaos.NetworkAuto, "`KIND` of network: namespaces (needs Linux and root), switch, or auto for the best available",
 		chaos.NetworkAuto, chaos.NetworkNamespaces, chaos.NetworkSwitch)
+}
+
+// defineMaxGap registers -max-gap, for the commands that give a verdict.
+func defineMaxGap(flags *flag.FlagSet, limits *check.Limits) {
+	const usage = "`LIMITS` on how long a fault may leave a session without an answer, such as 2s, or 2s,cut=10s to allow one kind more (default none)"
+	var given []string
+	flags.Func("max-gap", usage, func(text string) (err error) {
+		given = append(given, text)
+		limits.Gaps, err = chaos.ParseGaps(strings.Join(given, ","))
+		return err
+	})
 }

@@ -24,23 +24,36 @@ const nodeNamesHelp = `
 Name the third node as node-3, 3 or c. The name host means this machine: all processes outside the lab.
 In a lab with -zones, kill, cut and heal also take zone-1 and so on, and delay, loss and reorder take zones.`
 
-// faultCommands returns the commands that act on a running lab.
-func faultCommands(std *display.Streams) []*ffcli.Command {
-	status := chaosShowCommand(std)
-	status.Name, status.ShortUsage, status.ShortHelp = "status", "sessnode chaos status [-json|-env] [-lab NAME]", "the same as show"
+// networkCommands returns the commands that damage the network of a running lab.
+func networkCommands(std *display.Streams) []*ffcli.Command {
 	return []*ffcli.Command{
 		cutCommand(std),
 		nodeCommand(std, chaos.Pull, "disconnect a node from the network"),
+		allCommand(std, chaos.Outage, "drop every packet in the whole network", "No node reaches another node or an application until 'sessnode chaos heal'."),
+		nodeCommand(std, chaos.SlowNode, "give a node a round trip of 300 ms to all others"),
 		shareCommand(std, chaos.Loss, "drop a percentage of the packets to and from a node"), delayCommand(std),
 		shareCommand(std, chaos.Reorder, "reorder a percentage of the packets to and from a node"), mtuCommand(std),
 		shareCommand(std, chaos.EgressDrop, "make a node's own firewall drop a percentage of its outgoing packets"),
 		nodeCommand(std, chaos.NoRoute, "remove a node's route, so that it cannot send"),
 		nodeCommand(std, chaos.Rebind, "change a node's source ports, as NAT rebinding does"),
+	}
+}
+
+// processCommands returns the commands that stop and start the nodes of a running lab.
+func processCommands(std *display.Streams) []*ffcli.Command {
+	return []*ffcli.Command{
 		nodeCommand(std, chaos.Pause, "pause a node (SIGSTOP)"),
 		nodeCommand(std, chaos.Resume, "resume a paused node"),
 		nodeCommand(std, chaos.Kill, "kill a node (SIGKILL)"),
-		nodeCommand(std, chaos.Start, "restart a killed node"),
+		nodeCommand(std, chaos.Start, "start a killed node again"),
+		restartCommand(std),
 		allCommand(std, chaos.Blackout, "kill all nodes at once", restartHelp),
+	}
+}
+
+// diskCommands returns the commands that damage the disks and the archive of a running lab.
+func diskCommands(std *display.Streams) []*ffcli.Command {
+	return []*ffcli.Command{
 		allCommand(std, chaos.PowerCut, "kill all nodes, and lose their unsynced disk writes", restartHelp),
 		allCommand(std, chaos.Disaster, "kill all nodes, and erase their disks", "'sessnode chaos heal' restarts the nodes. They restore their sessions from the archive (-archive)."),
 		nodeCommand(std, chaos.FullDisc, "fill a node's disk"),
@@ -52,7 +65,6 @@ func faultCommands(std *display.Streams) []*ffcli.Command {
 		nodeCommand(std, chaos.GoneDisc, "kill a node, and erase its disk"),
 		nodeCommand(std, chaos.DamagedDisk, "kill a node, and flip one bit on its disk"),
 		allCommand(std, chaos.AwayArchive, "make the archive unavailable", "'sessnode chaos heal' brings it back. Nodes retry every ten seconds, and 'sessnode status' shows the lag."),
-		healCommand(std), chaosShowCommand(std), status,
 	}
 }
 
@@ -128,6 +140,15 @@ func nodeCommand(std *display.Streams, do chaos.Kind, help string) *ffcli.Comman
 			}
 			return sendOrder(ctx, std, c.lab, chaos.Order{Do: do, Whom: args})
 		})
+}
+
+func restartCommand(std *display.Streams) *ffcli.Command {
+	c := nodeCommand(std, chaos.Restart, "stop a node gracefully (SIGTERM), and start it again")
+	c.LongHelp = `The node hands its sessions over before it stops. Wait for the cluster before you restart the next one.
+
+EXAMPLE
+  for node in a b c; do sessnode chaos restart $node && sessnode chaos heal -wait; done`
+	return c
 }
 
 // restartHelp is the help text of the faults that kill all nodes and keep their disks.

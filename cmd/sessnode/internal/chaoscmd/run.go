@@ -46,6 +46,8 @@ func (b *runOptions) define(flags *flag.FlagSet) {
 	defineNetwork(flags, &o.Network)
 	flagvalue.DefineChoice(flags, &o.Transport, "transport", chaos.TransportMixed, "`KIND` that the Go clients use: quic, tcp, auto as applications do, or mixed for all three",
 		chaos.TransportMixed, chaos.TransportAuto, chaos.TransportQUIC, chaos.TransportTCP)
+	defineMaxGap(flags, &o.Limits)
+	flagvalue.DefineDuration(flags, &o.Limits.Failover, "max-failover", 0, "how soon the majority side of a partition must serve again under guard; 0 for 10/3 of the lease, and at least 1s")
 	flags.StringVar(&o.Dir, "out", "", "`DIR` for history, results and report (default a new temporary one)")
 	flags.StringVar(&o.Binary, "binary", "", "`FILE` with the sessnode binary to test (default this one)")
 	flags.BoolVar(&b.asJSON, "json", false, "print JSON")
@@ -73,6 +75,7 @@ Generated faults are printed in this format. The kinds, with their targets, are:
   join NODE                      one of the next two nodes joins, and later leaves
   cut, one-way, flap SIDE/SIDE   drop packets in both directions, from the first side, or every other half second
   isolate, pull NODE             cut it off together with one client, or unplug its cable
+  outage *                       the whole network drops every packet; this kind is never generated
   ring *, bridge NODE            each node reaches only its neighbours, or only this one reaches both halves
   loss, duplicate, reorder HOST  affect share=N% of the packets of a node, a client or *, at most 30
   delay HOST                     delay them by=DURATION plus up to jitter=DURATION, each at most 1 s
@@ -107,13 +110,14 @@ With -redis the clients send Redis commands to all nodes, and each key is checke
 restart and rolling are allowed, and network faults with -split guard. The exit code is also 1 if a check is undecided.
 
 With -split guard most generated faults are network partitions. Every operation must be linearizable through them, and
-the majority side must serve again within 10/3 of the lease, or within 1 s if that is longer.
+the majority side must serve again within -max-failover.
 
 EXAMPLE
   sessnode chaos run -nodes 3 -duration 30s -network switch
   sessnode chaos run -redis -nodes 3 -duration 30s
   sessnode chaos run -split guard -nodes 5 -disks
   sessnode chaos run -split guard -lease 1s -duration 2m
+  sessnode chaos run -max-gap kill=1.5s,pause=2s
   sessnode chaos run -nodes 4 -zones 2
   sessnode chaos run -schedule faults.txt -out /tmp/chaos`,
 		FlagSet: flags,
@@ -152,6 +156,9 @@ func (b *runOptions) complete() error {
 	o.Guard = b.split == "guard"
 	if !o.Guard && b.split != "available" {
 		return exit.Usagef("-split %s: choose available or guard", b.split)
+	}
+	if !o.Guard && o.Limits.Failover != 0 {
+		return exit.Usagef("-max-failover is measured only with -split guard: add that, or use -max-gap")
 	}
 	if o.Seed == 0 {
 		o.Seed = uint64(rand.Uint32()) // short enough to type

@@ -81,10 +81,11 @@ func adoptFormerFlags(flags *flag.FlagSet) error {
 
 var formerWord = regexp.MustCompile(`\bdisc(s?)\b`)
 
+func respell(text string) string { return formerWord.ReplaceAllString(text, "disk$1") }
+
 // WithBothSpellings renames the subcommands of c that have the earlier spelling, and lists them under that one too. Their names come from
 // faults and scenarios, which keep it in JSON.
 func WithBothSpellings(c *ffcli.Command) *ffcli.Command {
-	respell := func(text string) string { return formerWord.ReplaceAllString(text, "disk$1") }
 	for _, sub := range c.Subcommands {
 		if !formerWord.MatchString(sub.Name) {
 			continue
