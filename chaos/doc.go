@@ -5,6 +5,8 @@
 // the faults of a [Schedule]. It then heals everything, reads every session through each node, and passes the history to package
 // chaos/check. [Draw] generates a schedule from a seed, and [ParseSchedule] reads one.
 //
+// With Options.App, the visitors of a user's application take the place of the clients (`sessnode chaos app`).
+//
 // [Keep] starts a manual lab: the same cluster, with the faults that [Give] sends to it. It records and checks nothing.
 //
 // An operation is in the history before it is sent. An ambiguous error is recorded as unknown, never as a refusal. A fault that removes a

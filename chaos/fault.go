@@ -249,6 +249,14 @@ func (s *runState) resolvePrimary(ctx context.Context, step Step) (Step, error) 
 	if len(step.Whom) != 1 || step.Whom[0] != BusyPrimary {
 		return step, nil
 	}
+	if s.zoning.hasApp { // Its requests do not pass through this process, so its sessions stand for them.
+		_, fullest, err := s.countSessions(ctx)
+		if fullest == "" {
+			return step, errors.Join(errNoPrimary, err)
+		}
+		step.Whom = []string{fullest}
+		return step, nil
+	}
 	err := errors.New("there were no requests yet")
 	for _, id := range s.slotLoad.busiest() {
 		where, lookErr := s.Control.Locate(ctx, id)

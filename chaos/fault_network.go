@@ -23,6 +23,7 @@ func (s *runState) beginNetworkFault(step Step) (activeFault, error) {
 		step.Whom = s.zoning.expand(step.Whom)
 		step.Against = slices.Concat(s.zoning.expand(step.Against), spareNames(len(s.Founders))) // spares are on the second side
 	}
+	step.Whom, step.Against = placeNames(step.Whom), placeNames(step.Against)
 	switch step.Kind {
 	case Cut:
 		return s.cut(fault, step.Whom, step.Against)

@@ -9,7 +9,8 @@ import (
 	"github.com/sessnode/sessnode/chaos/lab"
 )
 
-// Host is the name, in an order, of the machine that runs the lab. It stands for all processes outside the lab.
+// Host is the name, in an order or in the schedule of an App, of the machine that runs the lab.
+// It stands for all processes outside the lab.
 const Host = "host"
 
 // fullNames returns the lab's names for hosts. Naming one twice is ErrOrder.
@@ -59,6 +60,15 @@ func displayName(place string) string {
 		return Host
 	}
 	return place
+}
+
+// placeNames returns the lab's names for the hosts of a schedule.
+func placeNames(names []string) []string {
+	places := slices.Clone(names)
+	if i := slices.Index(places, Host); i >= 0 {
+		places[i] = lab.Strangers
+	}
+	return places
 }
 
 // Names that stand for nodes in a schedule.

@@ -80,6 +80,10 @@ type Options struct {
 	Limits    check.Limits
 	Say       func(format string, args ...any) // receives the log of the run, a line at a time; not called concurrently
 
+	// App, if it is set, replaces the clients. A schedule calls it Host. The default schedule is then a fixed one, and the load lasts as
+	// long as the schedule.
+	App *App
+
 	// Watch receives the progress about every second and when a phase begins. It is not called concurrently, nor with Say.
 	Watch func(Progress)
 
@@ -91,8 +95,11 @@ type Options struct {
 func (o Options) withDefaults() Options {
 	o.Nodes = cmp.Or(o.Nodes, nodesDefault)
 	o.Clients = cmp.Or(o.Clients, clientsDefault)
-	o.Length = cmp.Or(o.Length, lengthDefault)
 	o.Lease = cmp.Or(o.Lease, leaseDefault)
+	if o.App != nil {
+		o = o.withAppDefaults()
+	}
+	o.Length = cmp.Or(o.Length, lengthDefault)
 	o.Rate = cmp.Or(o.Rate, rateDefault)
 	o.Network = cmp.Or(o.Network, NetworkAuto)
 	o.Transport = cmp.Or(o.Transport, TransportMixed)
@@ -140,10 +147,18 @@ func (o Options) clientConfig(i int, place *lab.Place, network string) client.Co
 	return conf
 }
 
-func (o Options) zoning() zoning { return zoning{zones: o.Zones, nodes: o.Nodes, clients: o.Clients} }
+func (o Options) zoning() zoning {
+	if o.App != nil {
+		return zoning{zones: o.Zones, nodes: o.Nodes, hasApp: true}
+	}
+	return zoning{zones: o.Zones, nodes: o.Nodes, clients: o.Clients}
+}
 
 // nodeFlags are the flags that the options give every node.
 func (o Options) nodeFlags() []string {
+	if o.App != nil {
+		return slices.Clone(o.App.Flags)
+	}
 	flags := []string{"-lease", o.Lease.String()}
 	if o.Slots != 0 {
 		flags = append(flags, "-slots", fmt.Sprint(o.Slots))
@@ -185,7 +200,7 @@ func (o Options) Validate() error {
 	if err := o.Limits.Validate(); err != nil {
 		return fmt.Errorf("%w: %w", ErrOptions, err)
 	}
-	if err := o.validateRedis(); err != nil {
+	if err := cmp.Or(o.validateApp(), o.validateRedis()); err != nil {
 		return err
 	}
 	return o.Schedule.validate(o.zoning(), o.Lease)

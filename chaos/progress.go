@@ -14,12 +14,14 @@ type Phase string
 
 // The phases, in their order.
 const (
-	PhaseStart Phase = "starting the nodes"
-	PhaseLoad  Phase = "load"
-	PhaseHeal  Phase = "healing"
-	PhaseRead  Phase = "reading every session"
-	PhaseJudge Phase = "judging"
-	PhaseSave  Phase = "saving"
+	PhaseStart    Phase = "starting the nodes"
+	phaseApp      Phase = "starting the application"
+	PhaseLoad     Phase = "load"
+	PhaseHeal     Phase = "healing"
+	PhaseRead     Phase = "reading every session"
+	phaseVisitors Phase = "checking every visitor"
+	PhaseJudge    Phase = "judging"
+	PhaseSave     Phase = "saving"
 )
 
 // Progress is the state of a run in progress.

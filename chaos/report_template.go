@@ -2,7 +2,7 @@ package chaos
 
 // pageText is the report's template.
 const pageText = `<!doctype html>
-<html lang="en"><meta charset="utf-8"><title>sessnode chaos, seed {{.Run.Seed}}</title>
+<html lang="en"><meta charset="utf-8"><title>sessnode chaos, {{subject .Result}}</title>
 <style>
 body { font: 15px/1.45 system-ui, sans-serif; margin: 2em auto; max-width: 1040px; padding: 0 1em; color: #222 }
 table { border-collapse: collapse; width: 100%; margin: .5em 0 1.5em } th, td { text-align: left; padding: .25em .6em; border-bottom: 1px solid #ddd; vertical-align: top }
@@ -18,20 +18,30 @@ code, pre { font: 12px/1.4 ui-monospace, monospace } details { margin: .4em 0 } 
 {{with discarded .Result}}<p><a href="#discarded">{{.}}</a></p>{{end}}
 {{range .Caveats}}<p class="undecided">{{.}}</p>{{end}}
 
+{{if .Run.App}}<h2>What the visitors noticed</h2>
+<table><tr><th>Fault<th>Target<th>Logged out<th>Somebody else<th>Logouts undone<th>Failed requests<th>Longest gap</tr>
+{{range .Availability.Faults}}<tr><td>{{.Fault.Kind}}<td>{{target .Fault}}{{with .Visitors}}{{template "count" .LoggedOut}}{{template "count" .Mistaken}}{{template "count" .LogoutsUndone}}<td>{{failed .}}{{end}}<td>{{gap .Longest}}</tr>
+{{end}}</table>
+{{with failures .Result}}<p class="note">{{.}}</p>{{end}}{{end}}
+{{define "count"}}<td class="{{if .}}violated{{else}}ok{{end}}">{{.}}{{end}}
 <h2>Faults over throughput and latency</h2>
 <p class="note">Point at a bar to see its numbers. Red areas are network partitions, from the first packet that may have been dropped until the nodes were one cluster again.</p>
 <svg width="{{.Width}}" height="{{.FaultsHeight}}">{{range .Faults}}<g><title>{{.Title}}</title><rect class="{{.Class}}" x="{{.X}}" y="{{.Y}}" width="{{.W}}" height="{{.H}}"/>{{if .Short}}<text x="{{.X}}" y="{{.Y}}" dx="3" dy="11">{{.Short}}</text>{{end}}</g>{{end}}</svg>
 <p class="note">Operations that began in each second, up to {{.Peak}}; red: not answered.</p>
 <svg width="{{.Width}}" height="{{.Height}}">{{range .Splits}}<rect class="{{.Class}}" x="{{.X}}" y="{{.Y}}" width="{{.W}}" height="{{.H}}"><title>{{.Title}}</title></rect>{{end}}{{range .Throughput}}<rect class="{{.Class}}" x="{{.X}}" y="{{.Y}}" width="{{.W}}" height="{{.H}}"><title>{{.Title}}</title></rect>{{end}}</svg>
-<p class="note">99th percentile of their latency, up to {{.Slowest}}; without locks, which wait for their holders.</p>
+<p class="note">99th percentile of their latency, up to {{.Slowest}}{{if not .Run.App}}; without locks, which wait for their holders{{end}}.</p>
 <svg width="{{.Width}}" height="{{.Height}}">{{range .Splits}}<rect class="{{.Class}}" x="{{.X}}" y="{{.Y}}" width="{{.W}}" height="{{.H}}"><title>{{.Title}}</title></rect>{{end}}{{range .Latency}}<rect class="{{.Class}}" x="{{.X}}" y="{{.Y}}" width="{{.W}}" height="{{.H}}"><title>{{.Title}}</title></rect>{{end}}</svg>
 <svg width="{{.Width}}" height="16">{{range .Seconds}}<text x="{{.X}}" y="12">{{.Text}}</text>{{end}}</svg>
 
-<h2>Guarantees</h2>
+{{if .Run.App}}<h2>Verdicts</h2>
+<table><tr><th>Check<th>Verdict<th>Checked<th>Violations</tr>
+{{range .Verdicts}}<tr><td>{{.Check}}<td class="{{class .Result}}">{{.Result}}<td>{{.Looked}}<td>{{.Found}}</tr>
+{{end}}</table>
+{{else}}<h2>Guarantees</h2>
 <table><tr><th>Guarantee<th>Check<th>Verdict<th>Checked<th>Violations<th>Excused<th>Exempt cases</tr>
 {{range .Verdicts}}<tr><td>{{.Guarantee}} {{.Guarantee.Title}}<td>{{.Check}}<td class="{{class .Result}}">{{.Result}}<td>{{.Looked}}{{with .Repeats}}, and {{.}} repeats{{end}}<td>{{.Found}}<td>{{.Excused}}<td>{{exempt .}}</tr>
 {{end}}</table>
-<p class="note">A case is exempt if a fault would have excused a wrong result. The higher that share, the less the check has proved.</p>
+<p class="note">A case is exempt if a fault would have excused a wrong result. The higher that share, the less the check has proved.</p>{{end}}
 {{range .Verdicts}}{{if or .Violations .Open}}<h3>{{.Guarantee}} {{.Check}}: {{.Result}}</h3>
 {{range .Violations}}<details open><summary class="violated">{{.Text}}</summary>
 <table><tr><th>#<th>Client<th>What<th>Attribute<th>Input<th>Outcome<th>Output<th>Timestamp<th>Copies<th>From<th>Until</tr>

@@ -17,14 +17,21 @@ const exemptShareMax = 0.5
 // Print writes the result as text.
 func (r *Result) Print(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	r.printVerdicts(t)
-	r.printFaults(t)
-	r.printAvailability(t)
+	if r.Run.App {
+		r.printVisitors(t)
+	} else {
+		r.printVerdicts(t)
+		r.printFaults(t)
+		r.printAvailability(t)
+	}
 	if err := t.Flush(); err != nil {
 		return err
 	}
 	for _, v := range r.Verdicts {
 		printDetails(w, &v)
+	}
+	if text := r.failuresText(); text != "" {
+		fmt.Fprintf(w, "\n%s\n", text)
 	}
 	r.printDiscarded(w)
 	r.printCaveats(w)
@@ -104,17 +111,21 @@ func printDetails(w io.Writer, v *check.Verdict) {
 		fmt.Fprintf(w, "\n%s (%s): %d deliveries were repeats, which consumers must expect\n", v.Guarantee, v.Check, v.Repeats)
 	}
 	if v.Result == check.Violated {
-		fmt.Fprintf(w, "\nVIOLATED %s (%s), %d times:\n", v.Guarantee, v.Check, v.Found)
+		fmt.Fprintf(w, "\nVIOLATED %s, %d times:\n", checkName(v), v.Found)
 	}
 	for _, broken := range v.Violations[:min(shown, len(v.Violations))] {
 		fmt.Fprintf(w, "  %s\n", broken.Text)
 	}
 	if len(v.Open) > 0 {
-		fmt.Fprintf(w, "\nUNDECIDED %s (%s):\n", v.Guarantee, v.Check)
+		fmt.Fprintf(w, "\nUNDECIDED %s:\n", checkName(v))
 	}
 	for _, why := range v.Open[:min(shown, len(v.Open))] {
 		fmt.Fprintf(w, "  %s\n", why)
 	}
+}
+
+func checkName(v *check.Verdict) string {
+	return strings.TrimSpace(fmt.Sprintf("%s (%s)", v.Guarantee, v.Check))
 }
 
 // printCaveats writes what makes the verdicts weaker than they look.
@@ -174,7 +185,7 @@ func (r *Result) Summary() string {
 }
 
 func (r *Result) verdictText() string {
-	again := fmt.Sprintf("seed %d", r.Run.Seed)
+	again := r.subject()
 	switch violated, undecided := r.Violations(), r.Undecided(); {
 	case violated > 0:
 		return fmt.Sprintf("VIOLATION: %d of %d checks found one (%s)", violated, len(r.Verdicts), again)

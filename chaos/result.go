@@ -87,11 +87,19 @@ func (r *Result) Save(dir string) error {
 			return e.Encode(r)
 		}),
 		write(filepath.Join(dir, ScheduleFile), func(w io.Writer) error {
-			_, err := fmt.Fprintf(w, "# seed %d\n%v", r.Run.Seed, r.Schedule)
+			_, err := fmt.Fprintf(w, "# %s\n%v", r.subject(), r.Schedule)
 			return err
 		}),
 		write(filepath.Join(dir, ReportFile), r.Report),
 	)
+}
+
+// subject tells a run from others in a few words.
+func (r *Result) subject() string {
+	if r.Run.App {
+		return "your application"
+	}
+	return fmt.Sprintf("seed %d", r.Run.Seed)
 }
 
 // write creates a file with the content that put writes.

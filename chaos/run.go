@@ -1,10 +1,12 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -55,8 +57,17 @@ func (o Options) run(ctx context.Context, p *progressMonitor) (*Result, error) {
 			return nil, err
 		}
 	}
-	p.onHang(func() { _ = l.Close() }) // the error of the hang matters more
-	dir, err := os.MkdirTemp(o.Dir, "nodes-")
+	if o.App != nil {
+		if err := l.Admit(); err != nil {
+			return nil, err
+		}
+	}
+	p.onHang(func() { _ = l.Close() })  // the error of the hang matters more
+	results, err := filepath.Abs(o.Dir) // An application may run in another directory.
+	if err != nil {
+		return nil, err
+	}
+	dir, err := os.MkdirTemp(results, "nodes-")
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +108,11 @@ func openNetwork(kind string) (l *lab.Lab, network string, err error) {
 
 // runCluster starts the cluster and the clients, injects the faults, and checks the history.
 func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, network string) (*Result, error) {
-	o.Say("seed %d: %d nodes and %d clients on the network %q, %v", o.Seed, o.Nodes, o.Clients, network, o.Length)
+	if o.App != nil {
+		o.Say("%d nodes and %d visitors on the network %q, with %s", o.Nodes, o.App.Visitors, network, cmp.Or(strings.Join(o.App.Flags, " "), "default settings"))
+	} else {
+		o.Say("seed %d: %d nodes and %d clients on the network %q, %v", o.Seed, o.Nodes, o.Clients, network, o.Length)
+	}
 	for _, zone := range zoneNames(o.Zones) {
 		o.Say("%s has %s", zone, strings.Join(o.zoning().hostsIn(zone), ", "))
 	}
@@ -120,6 +135,14 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 		return nil, err
 	}
 	s.slotLoad, s.stalls.least = newSlotCounts(slots), o.Lease/2
+	if o.App != nil {
+		return s.runApp(ctx, o, network)
+	}
+	return s.runClients(ctx, o, network)
+}
+
+// runClients runs our own workloads through the faults, and checks the history.
+func (s *runState) runClients(ctx context.Context, o Options, network string) (*Result, error) {
 	actors, done, err := s.dialClients(ctx, o, network)
 	defer done()
 	if err != nil {
@@ -137,10 +160,8 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 		all = append(all, workload{"token", 4, tokenWork()}, workload{watchName, 8, watches.act})
 	}
 	failovers := s.countFailovers(ctx, o.Schedule)
-	began := time.Now()
-	s.now = func() time.Duration { return time.Since(began) }
-	s.recorder = history.NewRecorder(history.Run{Version: o.Version, Seed: o.Seed, Began: began, Nodes: o.Nodes, Copies: min(copies, o.Nodes),
-		Slots: slots, Lease: o.Lease, Events: hasEvents, Redis: o.Redis, Guard: o.Guard, Ordinary: o.Schedule.isOrdinary()}, s.now, memoryBytes)
+	s.beginHistory(history.Run{Version: o.Version, Seed: o.Seed, Nodes: o.Nodes, Copies: min(copies, o.Nodes),
+		Slots: s.slotLoad.slots, Lease: o.Lease, Events: hasEvents, Redis: o.Redis, Guard: o.Guard, Ordinary: o.Schedule.isOrdinary()})
 	for _, a := range actors {
 		a.recorder = s.recorder
 	}
@@ -159,7 +180,7 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 	early := ctx.Err() != nil && s.now() < o.Length
 	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishLimit)
 	defer cancel()
-	p.onHang(cancel)
+	s.progress.onHang(cancel)
 	failedOver := failovers(ending)
 	consumers.isCalm.Store(true)
 	err = s.finish(ending, finalReads)
@@ -170,6 +191,13 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 		r.Early, r.LeftOut = early, load.skipped.Load()
 	}
 	return r, errors.Join(err, judgeErr)
+}
+
+// beginHistory starts the clock and the recorder of a run.
+func (s *runState) beginHistory(run history.Run) {
+	run.Began = time.Now()
+	s.now = func() time.Duration { return time.Since(run.Began) }
+	s.recorder = history.NewRecorder(run, s.now, memoryBytes)
 }
 
 // dialClients connects the clients. done closes them, also after an error.
@@ -236,7 +264,7 @@ func (s *runState) finish(ctx context.Context, finalReads func(context.Context) 
 		err = errors.Join(err, settleErr)
 	}
 	s.recordUnmerged()
-	s.say("%7.1fs  reading every session through every node", s.now().Seconds())
+	s.say("%7.1fs  reading every session", s.now().Seconds())
 	err = errors.Join(err, finalReads(ctx))
 	s.collectAllConflicts(ctx)
 	return errors.Join(err, s.checkDamagedKept(), s.recordErr, s.Nodes.Died())

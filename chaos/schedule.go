@@ -231,6 +231,11 @@ func (s *Step) fits(z zoning) error {
 		return nil
 	}
 	known := slices.Concat(nodeNames(nodes), clientNames(clients), zoneNames(z.zones), []string{Everybody, BusyPrimary, betweenZones, ""})
+	clientsText := fmt.Sprintf("clients client-1 to client-%d", clients)
+	if z.hasApp {
+		known = append(known, Host)
+		clientsText = "and the application is " + Host
+	}
 	named := slices.Concat(s.Whom, s.Against)
 	if s.With.Whom != otherNodes {
 		named = append(named, s.With.Whom)
@@ -239,7 +244,7 @@ func (s *Step) fits(z zoning) error {
 	}
 	for _, name := range named {
 		if !slices.Contains(known, name) {
-			return fmt.Errorf("there is no %s: nodes are node-1 to node-%d, clients client-1 to client-%d", name, nodes, clients)
+			return fmt.Errorf("there is no %s: nodes are node-1 to node-%d, %s", name, nodes, clientsText)
 		}
 	}
 	if s.Kind == Bridge && nodes < 3 || s.Kind == Ring && nodes < 4 {

@@ -17,6 +17,7 @@ const betweenZones = "zones"
 type zoning struct {
 	zones          int // zones is zero in a cluster without zones.
 	nodes, clients int
+	hasApp         bool // hasApp means that an application, which is in no zone, replaces the clients.
 }
 
 func isZone(name string) bool { return strings.HasPrefix(name, "zone-") }

@@ -1,6 +1,6 @@
 # The tests with real applications, PostgreSQL, Prometheus and a browser.
 
-.PHONY: integration-packages console-packages console-test applications-packages redis-applications redis-websockets redis-packages
+.PHONY: chaos-app-test integration-packages console-packages console-test applications-packages redis-applications redis-websockets redis-packages
 .PHONY: redis-test redis-sites proxy-test direct-test sites-test standby-service-test start-pages-test archive-packages archive-test alerts-test dashboard-test alerts-record
 
 integration-packages: # all that the integration tests of .ci/run need from Debian, npm and PyPI, and Helm
@@ -85,6 +85,11 @@ sites-test: build ## Express in two data centres, with a stretched cluster, a st
 	.ci/debian-packages $(DEBIAN_NODE) postgresql:initdb
 	$(MAKE) examples/redis/express/node_modules
 	$(GO) test ./integration/sites -count 1 -timeout 20m -parallel 4 -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
+
+chaos-app-test: build ## sessnode chaos app on the Express and Go examples, and on applications that it must fail or refuse; five minutes
+	.ci/debian-packages $(DEBIAN_NODE) curl:curl
+	$(MAKE) examples/redis/express/node_modules
+	$(GO) test ./integration/chaosapp -count 1 -timeout 20m -v -bin $(CURDIR)/bin $(ARGS)
 
 start-pages-test: build java-tools java tomcats ## follow each page in docs/start and the production page in a new project; installs what they need (apt-get, root; npm; pip; Maven); ARGS='-run /laravel'
 	.ci/debian-packages $(DEBIAN_NODE) curl:curl unzip:unzip python3-venv php-cli php-redis php-sqlite3 php-laravel-framework \

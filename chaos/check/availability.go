@@ -36,6 +36,8 @@ type Service struct {
 type FaultGap struct {
 	Fault   history.Fault `json:"fault"`
 	Longest Gap           `json:"longest"`
+
+	Visitors *Visitors `json:"visitors,omitempty"` // Visitors is nil unless the run has tested an application.
 }
 
 // Availability summarizes how well a run was served.
@@ -74,6 +76,9 @@ func (j *Judge) Availability() Availability {
 				}
 			}
 		}
+	}
+	if j.h.Run.App {
+		j.countVisitors(a.Faults)
 	}
 	for _, name := range sortedKeys(byName) {
 		a.Workloads = append(a.Workloads, *byName[name])

@@ -101,7 +101,11 @@ func (j *Judge) session(name string) *session {
 // All returns the verdicts of all checkers, in the order of the guarantees. For a run of the Redis API it returns one verdict
 // for each Redis workload instead. More verdicts follow: about users, session events, tokens, watches and outdated copies if there
 // were any, about the failover time under guard, about ill nodes, and after ordinary network faults about whether they went unnoticed.
+// The test of an application has only verdicts about its visitors.
 func (j *Judge) All() []Verdict {
+	if j.h.Run.App {
+		return j.application()
+	}
 	var all []Verdict
 	if j.h.Run.Redis {
 		all = j.redis()

@@ -24,7 +24,7 @@ const (
 	G15 Guarantee = "G15"
 	E1  Guarantee = "E1"
 	E3  Guarantee = "E3"
-	// NoGuarantee marks verdicts about limits that the user set.
+	// NoGuarantee marks verdicts about limits that the user set, and about the user's application.
 	NoGuarantee Guarantee = ""
 )
 

@@ -32,6 +32,10 @@ type Run struct {
 	Guard   bool          `json:"guard,omitempty"`  // the nodes ran with -split guard: a network partition excuses nothing
 	Events  bool          `json:"events,omitempty"` // a consumer group was registered before the first operation, and consumed until after the final reads
 
+	// App means that visitors used an application. The Session of an operation is then a visitor's name, and Attr names one login of
+	// that visitor. Create is a login, and Destroy a logout. Read asks who is logged in, and has the answer in Output.
+	App bool `json:"app,omitempty"`
+
 	// Lease is the lease of the nodes. It is zero in older histories, whose nodes had the default lease.
 	Lease time.Duration `json:"lease,omitempty"`
 
@@ -39,6 +43,12 @@ type Run struct {
 	Failovers int  `json:"failovers,omitempty"` // slots that were promoted or evicted a backup; counted only if Ordinary
 	Stalled   bool `json:"stalled,omitempty"`   // the machine stalled for longer than the nodes' lease
 }
+
+// The workloads of a run with Run.App.
+const (
+	Visits     = "visits"
+	LastVisits = "last visits" // Such a request ends a visitor's checks after the last fault.
+)
 
 // The kinds of faults that checkers distinguish. Other texts are allowed.
 const (

@@ -16,9 +16,9 @@ func chaosCommand(std *display.Streams) *ffcli.Command {
 		Name:       "chaos",
 		ShortUsage: "sessnode chaos COMMAND [flags]",
 		ShortHelp:  "inject faults into a real cluster and check what its clients observed",
-		LongHelp: `'chaos run' starts nodes with default settings, injects faults such as crashes, network partitions, packet loss and
-delay, records every request and response, and checks that history. 'chaos lab' keeps a cluster running so that you can
-inject faults by hand. See docs/guide/chaos-testing.md.
+		LongHelp: `'chaos app' tests your own application through crashes and network partitions. 'chaos run' does that with sessnode's
+workloads, and checks its guarantees. 'chaos lab' keeps a cluster running so that you can inject faults by hand.
+See docs/guide/chaos-testing.md.
 
 EXAMPLES
   sessnode chaos run -duration 60s -seed 7 -out /tmp/chaos
@@ -30,7 +30,7 @@ EXAMPLES
 		Subcommands: chaoscmd.All(std),
 		Exec: func(_ context.Context, args []string) error {
 			if len(args) == 0 {
-				return exit.Usagef("name a subcommand, such as run, judge or lab: see 'sessnode chaos -h'")
+				return exit.Usagef("name a subcommand, such as app, run or lab: see 'sessnode chaos -h'")
 			}
 			return exit.Usagef("unknown command %q: see 'sessnode chaos -h'", args[0])
 		},

@@ -12,7 +12,9 @@ import (
 var serverCommands = []string{"sessnode serve", "sessnode proxy", "sessnode shop"}
 
 // cleaningCommands must remove processes, files or groups before they end.
-var cleaningCommands = []string{"sessnode bench", "sessnode chaos run", "sessnode chaos lab", "sessnode demo", "sessnode events", "sessnode export"}
+var cleaningCommands = []string{
+	"sessnode bench", "sessnode chaos app", "sessnode chaos run", "sessnode chaos lab", "sessnode demo", "sessnode events", "sessnode export",
+}
 
 // handleHangup decides what a closed terminal or pipe does to a command, until release is called. A server keeps running. Any other
 // command is interrupted by SIGHUP as by Ctrl-C, unless it runs under nohup. A second SIGHUP does not kill it, because both the shell

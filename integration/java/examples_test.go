@@ -35,6 +35,25 @@ func TestExamples(t *testing.T) {
 	})
 }
 
+// TestChaosApp gives the servlet example to sessnode chaos app, as the chaos guide says.
+func TestChaosApp(t *testing.T) {
+	needBuild(t)
+	if !*all {
+		t.Skip("it takes over a minute: add -all")
+	}
+	const manager = `<Manager className="io.github.sessnode.tomcat.SessnodeManager" nodes="${nodes}" keyFile="${key}"/>`
+	s := newTomcat(t, "10", manager, "../../java/examples/servlet/Login.java")
+	run := exec.CommandContext(t.Context(), filepath.Join(*bin, "sessnode"), "chaos", "app", "-out", filepath.Join(s.Dir, "chaos"),
+		"-start", `CATALINA_OPTS="-Dnodes=$SESSNODE_NODE -Dkey=$SESSNODE_KEY_FILE" "$CATALINA_HOME/bin/catalina.sh" run`,
+		"-login", `curl -fsS -c "$JAR" -d user=$VISITOR `+s.url("login"),
+		"-who", `curl -fsS -b "$JAR" `+s.url(""),
+		"-logout", `curl -fsS -b "$JAR" -X POST `+s.url("logout"))
+	run.Env = append(run.Environ(), "CATALINA_HOME="+tomcatHome(t, "10"), "CATALINA_BASE="+s.Dir, "JAVA_OPTS="+strings.Join(jvmFlags, " "))
+	out, err := run.CombinedOutput()
+	t.Logf("%s", out)
+	must(t, err)
+}
+
 // configure copies an example's settings into a directory, with the addresses and the key of the nodes.
 func configure(t *testing.T, n *nodes, source, dir string) string {
 	t.Helper()

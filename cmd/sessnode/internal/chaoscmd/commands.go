@@ -29,7 +29,7 @@ func All(std *display.Streams) []*ffcli.Command {
 // Groups returns the subcommands that the help lists.
 func Groups(std *display.Streams) []cli.CommandGroup {
 	return []cli.CommandGroup{
-		cli.Group("Get a verdict", chaosRunCommand(std), chaosJudgeCommand(std)),
+		cli.Group("Get a verdict", chaosAppCommand(std), chaosRunCommand(std), chaosJudgeCommand(std)),
 		cli.Group("Run a lab", chaosLabCommand(std), chaosShowCommand(std), healCommand(std), chaosCleanCommand(std)),
 		cli.Group("Break the lab's network", networkCommands(std)...),
 		cli.Group("Stop and start its nodes", processCommands(std)...),
@@ -42,7 +42,7 @@ func explainChaos(err error) error {
 	switch {
 	case errors.Is(err, chaos.ErrOptions), errors.Is(err, chaos.ErrOrder), errors.Is(err, control.ErrName):
 		return exit.AsUsage(err)
-	case errors.Is(err, control.ErrDir), errors.Is(err, control.ErrUnsupported), errors.Is(err, chaos.ErrSchedule):
+	case errors.Is(err, control.ErrDir), errors.Is(err, control.ErrUnsupported), errors.Is(err, chaos.ErrSchedule), errors.Is(err, chaos.ErrApp):
 		return exit.AsConfig(err)
 	case errors.Is(err, control.ErrTaken):
 		return exit.Configf("%w: stop it with Ctrl-C, or start a second lab with -lab NAME", err)
@@ -64,6 +64,9 @@ func chaosReport(std *display.Streams, r *chaos.Result, asJSON bool, dir string)
 	if err == nil && r.Violations() > 0 {
 		return fmt.Errorf("%w: %s found violations", exit.ErrViolation, display.Count(r.Violations(), "check"))
 	}
+	if err == nil && r.Run.App && r.Undecided() > 0 {
+		return errors.New("not every visitor could be checked")
+	}
 	if err == nil && r.Run.Redis && r.Undecided() > 0 && !r.Early {
 		return fmt.Errorf("%s remained undecided: the run does not show linearizability", display.Count(r.Undecided(), "Redis check"))
 	}
@@ -71,8 +74,8 @@ func chaosReport(std *display.Streams, r *chaos.Result, asJSON bool, dir string)
 }
 
 // defineNetwork registers -network, for the commands that start a lab.
-func defineNetwork(flags *flag.FlagSet, network *string) {
-	flagvalue.DefineChoice(flags, network, "network", chaos.NetworkAuto, "`KIND` of network: namespaces (needs Linux and root), switch, or auto for the best available",
+func defineNetwork(flags *flag.FlagSet, network *string, usual string) {
+	flagvalue.DefineChoice(flags, network, "network", usual, "`KIND` of network: namespaces (needs Linux and root), switch, or auto for the best available",
 		chaos.NetworkAuto, chaos.NetworkNamespaces, chaos.NetworkSwitch)
 }
 

@@ -17,9 +17,6 @@ import (
 	"github.com/sessnode/sessnode/chaos/control"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
 )
 
 func chaosLabCommand(std *display.Streams) *ffcli.Command {
@@ -27,7 +24,7 @@ func chaosLabCommand(std *display.Streams) *ffcli.Command {
 	var o chaos.KeepOptions
 	flags.IntVar(&o.Nodes, "nodes", 5, "`number` of nodes")
 	flags.IntVar(&o.Zones, "zones", 0, "`number` of zones, zone-1 and so on, into which the nodes are put in turn; 0 for none")
-	defineNetwork(flags, &o.Network)
+	defineNetwork(flags, &o.Network, chaos.NetworkAuto)
 	flags.StringVar(&o.Dir, "keep", "", "new `DIR` for the nodes' logs and the key, which is kept (default a temporary one)")
 	flags.StringVar(&o.Name, "lab", control.DefaultName, "`NAME` of this lab, if there are several")
 	flags.BoolVar(&o.Discs, "disks", false, "nodes keep their sessions on disks, as needed for blackout, powercut and disk faults such as full-disk")
@@ -67,14 +64,7 @@ func chaosLab(ctx context.Context, std *display.Streams, o chaos.KeepOptions, no
 	if err := o.Validate(); err != nil {
 		return explainChaos(err)
 	}
-	if o.Redis != "" {
-		o.Redis = hostport.WithPort(o.Redis, service.RedisPort)
-		if !hostport.IsLoopback(o.Redis) || hostport.Port(o.Redis) == "0" {
-			return exit.Usagef("-redis %q: choose a fixed port on loopback, such as 127.0.0.1:6380", o.Redis)
-		}
-	}
-	leftOut, err := nodeSettings.apply(&o)
-	if err != nil {
+	if _, err := nodeSettings.apply(&o); err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
@@ -83,9 +73,7 @@ func chaosLab(ctx context.Context, std *display.Streams, o chaos.KeepOptions, no
 	o.Say = func(format string, args ...any) {
 		fmt.Fprintf(out, time.Now().Format(time.TimeOnly)+"  "+format+"\n", args...)
 	}
-	if len(leftOut) > 0 {
-		o.Say("the lab leaves out these settings of the file: %s", strings.Join(leftOut, ", "))
-	}
+	nodeSettings.sayLeftOut(o.Say)
 	o.Ready = func(s chaos.Shown) { printReady(out, std.ProgramName(), &s) }
 	return explainChaos(chaos.Keep(ctx, o))
 }

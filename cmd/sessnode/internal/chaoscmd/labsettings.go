@@ -9,9 +9,11 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/serve"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
+	"github.com/sessnode/sessnode/node"
 )
 
 // passedSettings are the settings of serve that a lab passes on to its nodes. None of them names an address, a key or a directory, so
@@ -25,6 +27,7 @@ type labSettings struct {
 	labFlags   *flag.FlagSet
 	serveFlags *flag.FlagSet // serveFlags shares the values of passedSettings with labFlags.
 	file       string
+	leftOut    []string // leftOut has the settings in the file that apply has not passed on.
 }
 
 // defineLabSettings registers -config and passedSettings.
@@ -39,8 +42,14 @@ func defineLabSettings(flags *flag.FlagSet) *labSettings {
 	return s
 }
 
-// apply adds the settings to the options of a lab. It returns the names of those in the file that the lab leaves out.
-func (s *labSettings) apply(o *chaos.KeepOptions) (leftOut []string, err error) {
+// apply adds the settings to the options of a lab. It returns the configuration that its nodes will have.
+func (s *labSettings) apply(o *chaos.KeepOptions) (*node.Config, error) {
+	if o.Redis != "" {
+		o.Redis = hostport.WithPort(o.Redis, service.RedisPort)
+		if !hostport.IsLoopback(o.Redis) || hostport.Port(o.Redis) == "0" {
+			return nil, exit.Usagef("-redis %q: choose a fixed port on loopback, such as 127.0.0.1:6380", o.Redis)
+		}
+	}
 	given := settings.Given(s.labFlags)
 	s.serveFlags.SetOutput(s.labFlags.Output())
 	if _, err := given.AddFile(s.serveFlags, s.file); err != nil {
@@ -59,28 +68,34 @@ func (s *labSettings) apply(o *chaos.KeepOptions) (leftOut []string, err error) 
 		case name == "archive":
 			o.Archive = isOn
 		default:
-			leftOut = append(leftOut, name)
+			s.leftOut = append(s.leftOut, name)
 		}
 	}
-	return leftOut, checkNodeFlags(o)
+	return nodeConfig(o)
 }
 
-// checkNodeFlags returns the error with which the lab's nodes would fail to start.
-func checkNodeFlags(o *chaos.KeepOptions) error {
+func (s *labSettings) sayLeftOut(say func(format string, args ...any)) {
+	if len(s.leftOut) > 0 {
+		say("the lab leaves out these settings of the file: %s", strings.Join(s.leftOut, ", "))
+	}
+}
+
+// nodeConfig returns the configuration of the lab's nodes, or the error with which they would fail to start.
+func nodeConfig(o *chaos.KeepOptions) (*node.Config, error) {
 	var options serve.Options
 	flags := cli.NewFlags("serve")
 	options.Define(flags)
 	seed := []string{"-join", "127.0.0.1:1"} // Guard requires seeds, which the lab has not chosen yet. This one is never dialed.
 	if err := flags.Parse(slices.Concat(seed, o.Flags)); err != nil {
-		return exit.AsConfig(err)
+		return nil, exit.AsConfig(err)
 	}
 	conf, err := options.ConfigFromFlags()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	needed := max(conf.MinMembers, 1+conf.Backups)
 	if o.Nodes != 0 && o.Nodes < needed {
-		return exit.Configf("-backups or -min-members asks for %d nodes, and the lab has %d: raise -nodes", needed, o.Nodes)
+		return nil, exit.Configf("-backups or -min-members asks for %d nodes, and the lab has %d: raise -nodes", needed, o.Nodes)
 	}
-	return nil
+	return &conf, nil
 }

@@ -61,7 +61,7 @@ func progressText(now chaos.Progress, rate float64) string {
 		text := fmt.Sprintf("%v left, %.0f operations per second, %.2f %% answered, %d in flight", now.Left.Round(time.Second), rate,
 			100*float64(now.Answered)/float64(max(now.Asked, 1)), now.UnderWay)
 		if now.Left == 0 {
-			text = fmt.Sprintf("the load is over, %s in flight", display.Count(now.UnderWay, "operation"))
+			text = fmt.Sprintf("the load is ending, %s in flight", display.Count(now.UnderWay, "operation"))
 		}
 		if len(now.Faults) > 0 {
 			text += "; " + strings.Join(now.Faults, ", ")

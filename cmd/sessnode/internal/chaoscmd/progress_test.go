@@ -15,7 +15,7 @@ func TestProgressText(t *testing.T) {
 		"healing for 3 s: node-2 is not ready": {Phase: chaos.PhaseHeal, For: 3 * time.Second, Waiting: "node-2 is not ready"},
 		"40s left, 150 operations per second, 99.50 % answered, 3 in flight; cut a from b, loss c": {Phase: chaos.PhaseLoad,
 			Left: 40 * time.Second, Asked: 200, Answered: 199, UnderWay: 3, Faults: []string{"cut a from b", "loss c"}},
-		"the load is over, 2 operations in flight":        {Phase: chaos.PhaseLoad, UnderWay: 2},
+		"the load is ending, 2 operations in flight":      {Phase: chaos.PhaseLoad, UnderWay: 2},
 		"reading every session for 1 s: 10 of 90 answers": {Phase: chaos.PhaseRead, For: time.Second, Done: 10, Total: 90},
 	} {
 		if got := progressText(now, 150); got != want {

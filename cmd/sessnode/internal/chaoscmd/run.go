@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -43,11 +44,17 @@ func (b *runOptions) define(flags *flag.FlagSet) {
 	flags.BoolVar(&o.Archive, "archive", false, "nodes have disks and an archive, and most generated faults affect these")
 	flags.BoolVar(&o.Redis, "redis", false, "clients use the Redis API; without -split guard the faults are kills, pauses and restarts")
 	flags.StringVar(&b.split, "split", "available", "`policy` of the nodes in a network partition: available, or guard, under which all guarantees must hold through partitions")
-	defineNetwork(flags, &o.Network)
+	defineNetwork(flags, &o.Network, chaos.NetworkAuto)
 	flagvalue.DefineChoice(flags, &o.Transport, "transport", chaos.TransportMixed, "`KIND` that the Go clients use: quic, tcp, auto as applications do, or mixed for all three",
 		chaos.TransportMixed, chaos.TransportAuto, chaos.TransportQUIC, chaos.TransportTCP)
-	defineMaxGap(flags, &o.Limits)
 	flagvalue.DefineDuration(flags, &o.Limits.Failover, "max-failover", 0, "how soon the majority side of a partition must serve again under guard; 0 for 10/3 of the lease, and at least 1s")
+	b.defineShared(flags)
+}
+
+// defineShared registers the flags that chaos app has too.
+func (b *runOptions) defineShared(flags *flag.FlagSet) {
+	o := &b.options
+	defineMaxGap(flags, &o.Limits)
 	flags.StringVar(&o.Dir, "out", "", "`DIR` for history, results and report (default a new temporary one)")
 	flags.StringVar(&o.Binary, "binary", "", "`FILE` with the sessnode binary to test (default this one)")
 	flags.BoolVar(&b.asJSON, "json", false, "print JSON")
@@ -122,6 +129,9 @@ EXAMPLE
   sessnode chaos run -schedule faults.txt -out /tmp/chaos`,
 		FlagSet: flags,
 		Exec: cli.WithoutArguments(func(ctx context.Context) error {
+			if err := b.completeWorkload(); err != nil {
+				return err
+			}
 			return chaosRun(ctx, std, b)
 		}),
 	}
@@ -150,8 +160,8 @@ func chaosRun(ctx context.Context, std *display.Streams, b runOptions) error {
 	return errors.Join(chaosReport(std, r, b.asJSON, o.Dir), err, interrupted(ctx, r))
 }
 
-// complete reads the schedule, and chooses a seed and a directory if none is given.
-func (b *runOptions) complete() error {
+// completeWorkload reads the partition policy, and chooses a seed if none is given.
+func (b *runOptions) completeWorkload() error {
 	o := &b.options
 	o.Guard = b.split == "guard"
 	if !o.Guard && b.split != "available" {
@@ -163,8 +173,14 @@ func (b *runOptions) complete() error {
 	if o.Seed == 0 {
 		o.Seed = uint64(rand.Uint32()) // short enough to type
 	}
+	return nil
+}
+
+// complete reads the schedule, and chooses a directory if none is given.
+func (b *runOptions) complete() error {
+	o := &b.options
 	if o.Dir == "" {
-		o.Dir = filepath.Join(os.TempDir(), "sessnode-chaos-"+time.Now().Format("20060102-150405"))
+		o.Dir = filepath.Join(os.TempDir(), fmt.Sprintf("sessnode-chaos-%s-%d", time.Now().Format("20060102-150405"), os.Getpid()))
 	}
 	if b.schedule == "" {
 		return nil

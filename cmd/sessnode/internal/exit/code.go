@@ -35,7 +35,7 @@ const (
 const Help = `EXIT CODES
     0  success; for serve: left the cluster gracefully
     1  any failure without a code of its own; for 'demo -once': wrong count or slow response;
-       for 'chaos run' and 'chaos judge': a guarantee was violated, the cluster did not reunite, or no fault had an effect;
+       for 'chaos app', 'run' and 'judge': a check was violated, the cluster did not reunite, or no fault had an effect;
        for 'drain': the node has left with sessions that no member took over; for 'check': not everything could be checked
     2  usage: unknown command or flag, invalid value, several sessions match;
        serve and proxy use 3 instead, because a crashed process exits with 2
@@ -50,7 +50,7 @@ const Help = `EXIT CODES
     6  not found: no such session, or it has ended; for 'logout': the user has none; for 'reindex': no session has a user;
        for 'forget': no such missing member; for 'archive': no such log; for 'events -delete': no such group;
        for 'export': the application of -app has no sessions; for 'import': no key matches -match
-  130  interrupted; for 'chaos run': ended early, with no violation so far
+  130  interrupted; for 'chaos app' and 'run': ended early, with no violation so far
 
 Do not restart a node that exited with 3 or 5, because it would fail again. Restart it after any other code except 0.
 `

@@ -1,0 +1,85 @@
+package chaos
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/chaos/check"
+	"github.com/sessnode/sessnode/chaos/internal/visitors"
+)
+
+// ErrApp means that an application or its commands do not work well enough for a test, even without faults.
+var ErrApp = errors.New("the application cannot be tested")
+
+// App is a user's application, whose visitors take the place of the clients of a run. `sessnode chaos app -h` describes the commands.
+type App struct {
+	Start, Login, Who string // These are lines for a shell, and are required.
+	Logout            string // Without Logout, no logout is checked.
+
+	Visitors     int           // Visitors is required.
+	Timeout      time.Duration // Timeout limits each command but Start, and is required.
+	StartTimeout time.Duration // StartTimeout limits the wait for the application's first answer, and is required.
+
+	Flags []string // Flags are the nodes' settings, as in KeepOptions. Options.Lease and Options.Guard must agree with them.
+	Redis string   // Redis is the address of the lab's proxy. By default it gets a free port.
+}
+
+// validateApp rejects a test of an application that would prove nothing, or would not have the user's settings.
+func (o Options) validateApp() error {
+	a := o.App
+	switch {
+	case a == nil:
+		return nil
+	case a.Start == "" || a.Login == "" || a.Who == "":
+		return fmt.Errorf("%w: give the commands -start, -login and -who: see 'sessnode chaos app -h'", ErrOptions)
+	case a.Visitors < visitors.CountMin || a.Visitors > visitors.CountMax:
+		return fmt.Errorf("%w: %d visitors: choose %d to %d", ErrOptions, a.Visitors, visitors.CountMin, visitors.CountMax)
+	case a.Timeout <= 0 || a.StartTimeout <= 0 || max(a.Timeout, a.StartTimeout) > appTimeoutMax:
+		return fmt.Errorf("%w: -timeout and -start-timeout must be more than 0 and at most %v", ErrOptions, appTimeoutMax)
+	case o.Redis:
+		return fmt.Errorf("%w: choose either an application or the Redis workloads", ErrOptions)
+	case len(o.Schedule) == 0:
+		return fmt.Errorf("%w: it has no faults", ErrSchedule)
+	case o.Schedule.needsArchive() && !o.Archive:
+		return fmt.Errorf("%w: its faults need an archive: add -archive if your nodes have one", ErrSchedule)
+	case o.Schedule.diskNeed() != noDisks && !o.Discs && !o.Archive:
+		return fmt.Errorf("%w: its faults need disks: add -disks if your nodes have them", ErrSchedule)
+	}
+	return nil
+}
+
+// appTimeoutMax keeps the waits for an application well within the limit of a run.
+const appTimeoutMax = 5 * time.Minute
+
+// withAppDefaults fills in the default schedule of an application, and lets the load last as long as the schedule.
+func (o Options) withAppDefaults() Options {
+	if o.Schedule == nil {
+		o.Schedule = appSchedule(min(max(o.Nodes, nodesMin), nodesMax), o.Lease)
+	}
+	var end time.Duration
+	for _, step := range o.Schedule {
+		if step.Kind == Rolling {
+			step.For = time.Duration(o.Nodes) * (step.For + restartTime)
+		}
+		end = max(end, step.At+step.For)
+	}
+	o.Length = cmp.Or(o.Length, end+lastFault)
+	return o
+}
+
+// appSchedule returns faults in which a cluster with a backup loses no session. They last longer with a longer lease, or none would cause
+// a failover.
+func appSchedule(nodes int, lease time.Duration) Schedule {
+	unit := max(time.Second, check.FailoverLimit(lease)/2).Round(tick)
+	names, all := nodeNames(nodes), []string{Everybody}
+	return Schedule{
+		{At: 2 * unit, Kind: Kill, Whom: names[:1], For: 4 * unit},
+		{At: 11 * unit, Kind: Pause, Whom: names[1:2], For: 4 * unit},
+		{At: 20 * unit, Kind: Cut, Whom: names[nodes-1:], Against: slices.Concat(names[:nodes-1], []string{Host}), For: 4 * unit},
+		{At: 30 * unit, Kind: Outage, Whom: all, For: 8 * unit},
+		{At: 47 * unit, Kind: Rolling, Whom: all, For: time.Second},
+	}
+}

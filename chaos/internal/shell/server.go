@@ -1,0 +1,42 @@
+package shell
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"syscall"
+	"time"
+)
+
+// stopLimit is how long a server has between SIGTERM and SIGKILL.
+const stopLimit = 5 * time.Second
+
+// supervised runs the line in $1 beside a watcher, which kills the group when descriptor 3 reaches its end. Only this process has the other
+// end of that pipe, so the server ends even if this process is killed.
+const supervised = `(trap '' TERM; read -r nothing <&3; kill -s KILL 0) >/dev/null 2>&1 &
+exec sh -c "$1" 3<&-`
+
+// Serve runs a command line until ctx is done, with its output in a log. It returns an error if the line ends before that.
+func Serve(ctx context.Context, line string, env []string, log io.Writer) error {
+	watched, held, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer watched.Close()
+	defer held.Close()
+	cmd := command(ctx, syscall.SIGTERM, env, supervised, "sh", line)
+	cmd.ExtraFiles = []*os.File{watched}
+	// A writer that is no file gets a pipe. Wait then also waits for the shell's children, which need time to stop gracefully.
+	cmd.Stdout = io.MultiWriter(log)
+	cmd.Stderr = cmd.Stdout
+	cmd.WaitDelay = stopLimit
+	if err := startGroup(cmd); err != nil {
+		return err
+	}
+	_ = waitGroup(cmd) // ProcessState has the reason, also after the exit code 0.
+	if ctx.Err() != nil {
+		return nil
+	}
+	return fmt.Errorf("it has exited (%v)", cmd.ProcessState)
+}

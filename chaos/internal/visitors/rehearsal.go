@@ -1,0 +1,121 @@
+package visitors
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/sessnode/sessnode/chaos/history"
+	"github.com/sessnode/sessnode/chaos/internal/shell"
+	"github.com/sessnode/sessnode/internal/sleep"
+)
+
+// The steps in this file run before the first fault. They refuse commands with which a run could give a wrong verdict.
+
+// CheckErrors makes sure that each command fails while the application is not running. One that hides errors would turn them into logouts.
+func (c *Crowd) CheckErrors(ctx context.Context) error {
+	for _, kind := range []history.Kind{askWho, logIn, logOut} {
+		if c.lineOf(kind) == "" {
+			continue
+		}
+		_, _, err := c.visitors[0].run(ctx, kind, login{})
+		if errors.Is(err, shell.ErrHung) {
+			return fmt.Errorf("%s hangs: %w: make it fail if the application does not answer, or raise -timeout", flagOf[kind], err)
+		}
+		if err == nil {
+			return fmt.Errorf("%s succeeds before the application has started: stop any other server on its port, "+
+				"and make the command fail when its request does, which a pipe may hide", flagOf[kind])
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// AwaitApplication waits until the application answers. Either command will do, so that a mistake in the other one is reported at once.
+func (c *Crowd) AwaitApplication(ctx context.Context, limit time.Duration) error {
+	v, deadline := c.visitors[0], time.Now().Add(limit)
+	for sleep.For(ctx, retryPause) {
+		_, _, whoErr := v.run(ctx, askWho, login{})
+		if whoErr == nil {
+			return nil
+		}
+		loginErr := v.mustLogIn(ctx)
+		if loginErr == nil {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("it has not answered within %v: let it listen on $PORT, or raise -start-timeout; -who fails: %w; %w", limit, whoErr, loginErr)
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// LogIn logs all visitors in.
+func (c *Crowd) LogIn(ctx context.Context) error { return c.each(ctx, (*visitor).mustLogIn) }
+
+// CheckAnswers makes sure that -who names each visitor, and names nobody without a login or after a logout.
+func (c *Crowd) CheckAnswers(ctx context.Context) error {
+	v := c.visitors[0]
+	output, _, err := v.run(ctx, askWho, login{})
+	if errors.Is(err, shell.ErrHung) {
+		return fmt.Errorf("-who hangs: %w: raise -timeout if the application is that slow", err)
+	}
+	if err != nil {
+		return fmt.Errorf("-who fails without a login, so a logout would count as an error: make it succeed then, "+
+			"as 'sessnode chaos app -h' shows for the status 401: %w", err)
+	}
+	if names := namesIn(output); names != "" {
+		return fmt.Errorf("-who prints %s without a login: it must print whom the application finds for the cookies in $JAR", names)
+	}
+	if err := c.each(ctx, (*visitor).mustBeKnown); err != nil {
+		return err
+	}
+	if c.Logout == "" {
+		return nil
+	}
+	if err := v.mustLogOut(ctx); err != nil {
+		return err
+	}
+	return v.mustLogIn(ctx)
+}
+
+func (v *visitor) mustLogIn(ctx context.Context) error {
+	if v.current != nil {
+		return nil
+	}
+	_, after, err := v.run(ctx, logIn, login{})
+	if err != nil {
+		return fmt.Errorf("-login fails for %s: %w", v.name, err)
+	}
+	v.current = &after
+	return nil
+}
+
+func (v *visitor) mustBeKnown(ctx context.Context) error {
+	output, after, err := v.run(ctx, askWho, *v.current)
+	if err != nil {
+		return fmt.Errorf("-who fails for %s: %w", v.name, err)
+	}
+	if namesIn(output) != v.name {
+		return fmt.Errorf("after the login of %s, -who prints %s: it must print that visitor's name and no other, "+
+			"and -login must save its cookies in $JAR", v.name, shell.Excerpt(output))
+	}
+	v.current = &after
+	return nil
+}
+
+func (v *visitor) mustLogOut(ctx context.Context) error {
+	before := *v.current
+	v.current = nil
+	if _, _, err := v.run(ctx, logOut, before); err != nil {
+		return fmt.Errorf("-logout fails: %w", err)
+	}
+	output, _, err := v.run(ctx, askWho, before)
+	if err != nil {
+		return fmt.Errorf("-who fails after a logout, which would count as an error: %w", err)
+	}
+	if namesIn(output) != "" {
+		return fmt.Errorf("the old cookies of %s still work after -logout, even without a fault: the logout must end the session on the server", v.name)
+	}
+	return nil
+}

@@ -1,0 +1,76 @@
+package visitors
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/sessnode/sessnode/chaos/history"
+	"github.com/sessnode/sessnode/chaos/internal/shell"
+)
+
+// All names have the same length, so that none is a part of another.
+const nameFormat = "visitor%03d"
+
+var namePattern = regexp.MustCompile(`visitor\d{3}`)
+
+// jarBytesMax limits what is kept of a visitor's cookie file.
+const jarBytesMax = 64 << 10
+
+// visitor is one user of the application, who runs one command at a time.
+type visitor struct {
+	*Crowd
+	name    string
+	jarFile string
+	isBrief bool // A brief visitor keeps logging in and out. The others stay logged in.
+
+	logins  int      // logins counts the attempts to log in.
+	current *login   // current is nil while the visitor is not logged in.
+	ended   []*login // ended has the logins that were logged out, with the next to be checked first.
+	turns   int      // turns counts the commands since the last login.
+}
+
+// login is a browser in which a visitor has logged in once.
+type login struct {
+	number int
+	jar    []byte
+}
+
+// run runs a command with the cookies of a login. It returns the command's output, and the login with the cookies that the command left.
+func (v *visitor) run(ctx context.Context, kind history.Kind, l login) (output string, after login, err error) {
+	if err := os.WriteFile(v.jarFile, l.jar, 0o600); err != nil {
+		return "", l, err
+	}
+	env := slices.Concat(v.Env, []string{"VISITOR=" + v.name, "JAR=" + v.jarFile})
+	output, err = shell.Run(ctx, v.lineOf(kind), env, v.Timeout)
+	jar, jarErr := readJar(v.jarFile)
+	return output, login{l.number, jar}, errors.Join(err, jarErr)
+}
+
+// readJar reads a cookie file, which a logout may have removed.
+func readJar(file string) ([]byte, error) {
+	f, err := os.Open(file)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	jar, err := io.ReadAll(io.LimitReader(f, jarBytesMax+1))
+	if len(jar) > jarBytesMax {
+		return nil, errors.New("it wrote more than 64 KiB into $JAR")
+	}
+	return jar, err
+}
+
+// namesIn returns the visitors that a command's output names, with commas.
+func namesIn(output string) string {
+	names := namePattern.FindAllString(strings.ToLower(output), -1)
+	slices.Sort(names)
+	return strings.Join(slices.Compact(names), ",")
+}

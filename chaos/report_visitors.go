@@ -1,0 +1,44 @@
+package chaos
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/sessnode/sessnode/chaos/check"
+	"github.com/sessnode/sessnode/chaos/history"
+)
+
+// printVisitors writes the tables of an application's test.
+func (r *Result) printVisitors(w io.Writer) {
+	fmt.Fprintln(w, "FAULT\tTARGET\tFROM\tLOGGED OUT\tSOMEBODY ELSE\tLOGOUTS UNDONE\tFAILED REQUESTS\tLONGEST GAP")
+	for _, f := range r.Availability.Faults {
+		v := f.Visitors
+		fmt.Fprintf(w, "%s\t%s\t%.1f s\t%d\t%d\t%d\t%s\t%s\n", f.Fault.Kind, targetText(f.Fault), f.Fault.From.Seconds(),
+			v.LoggedOut, v.Mistaken, v.LogoutsUndone, failedText(v), gapText(f.Longest))
+	}
+	fmt.Fprintln(w, "\nCHECK\tVERDICT\tLOOKED AT\tVIOLATIONS")
+	for _, v := range r.Verdicts {
+		fmt.Fprintf(w, "%s\t%s\t%d\t%d\n", v.Check, v.Result, v.Looked, v.Found)
+	}
+}
+
+func failedText(v *check.Visitors) string {
+	text := fmt.Sprintf("%d of %d", v.Failed, v.Requests)
+	if v.Failed > 0 {
+		text += fmt.Sprintf(", for %.1f s", v.FailedFor.Seconds())
+	}
+	return text
+}
+
+// failuresText says why the requests of an application's visitors have failed, if any have.
+func (r *Result) failuresText() string {
+	if !r.Run.App || r.history == nil {
+		return ""
+	}
+	for _, o := range r.history.Operations {
+		if o.Outcome != history.OK {
+			return fmt.Sprintf("Failed requests do not count as logouts. The first failed at %.1f s, in %s", o.Returned.Seconds(), o.Error)
+		}
+	}
+	return ""
+}
