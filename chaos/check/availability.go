@@ -72,7 +72,7 @@ func (j *Judge) Availability() Availability {
 			service.Longest = longer(service.Longest, g.Gap)
 			for i := range a.Faults {
 				if j.mayCause(a.Faults, i, g.Gap) {
-					a.Faults[i].Longest = longer(a.Faults[i].Longest, g.Gap)
+					a.Faults[i].Longest = longer(a.Faults[i].Longest, partOf(a.Faults, i, g.Gap))
 				}
 			}
 		}
@@ -138,7 +138,7 @@ func (j *Judge) mayCause(faults []FaultGap, i int, g Gap) bool {
 	until := j.faultEnd(f) + j.limits.Restore
 	for _, next := range faults[i+1:] {
 		if next.Fault.From > f.From {
-			until = min(until, next.Fault.From)
+			until = min(until, max(next.Fault.From, f.Until))
 			break
 		}
 	}
@@ -149,6 +149,20 @@ func (j *Judge) mayCause(faults []FaultGap, i int, g Gap) bool {
 		return e.Fault.From <= g.From && g.From <= j.faultEnd(&e.Fault)
 	})
 	return g.From+g.Length > f.From && !earlier
+}
+
+// partOf returns the part of a gap that counts for the i-th fault. If a request is sent after a pause has ended, and an outage then holds
+// it up, the pause has only the time before that outage. The outage has the whole gap.
+func partOf(faults []FaultGap, i int, g Gap) Gap {
+	if until := faults[i].Fault.Until; until == 0 || g.From <= until {
+		return g
+	}
+	for _, next := range faults[i+1:] {
+		if before := next.Fault.From - g.From; before > 0 && before < g.Length {
+			g.Length, g.Ended = before, true
+		}
+	}
+	return g
 }
 
 // faultEnd returns when a fault ended. A kill ends at once, because the other nodes take over.

@@ -64,6 +64,14 @@ func TestAvailable(t *testing.T) {
 			kill 20 n2
 			2.1-2.2 c load r ok
 			19.9-22 c load s ok`},
+		{name: "sent after its end, and held up by the next fault", want: OK, limits: kill, text: `
+			kill 2-4 n1
+			outage 10-18 *
+			9.9-18.2 c load s ok`},
+		{name: "a fault within it hides no gap", want: Violated, limits: kill, text: `
+			kill 2-8 n1
+			loss 3-4 n2
+			5-7 c load s ok`},
 		{name: "waiting for a lock is no gap", want: Nothing, limits: kill, text: `
 			kill 2 n1
 			2.1-8.2 c lock s ok granted=1`},

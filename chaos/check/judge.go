@@ -16,6 +16,7 @@ const (
 	join    = "join"
 	skew    = "skew"
 
+	networkOutage    = "outage"
 	staggeredRestart = "staggered-restart"
 )
 
@@ -99,7 +100,7 @@ func (j *Judge) session(name string) *session {
 }
 
 // All returns the verdicts of all checkers, in the order of the guarantees. For a run of the Redis API it returns one verdict
-// for each Redis workload instead. More verdicts follow: about users, session events, tokens, watches and outdated copies if there
+// for each Redis workload instead. More verdicts follow: about users, session events, tokens, watches, outdated copies and outages if there
 // were any, about the failover time under guard, about ill nodes, and after ordinary network faults about whether they went unnoticed.
 // The test of an application has only verdicts about its visitors.
 func (j *Judge) All() []Verdict {
@@ -124,7 +125,7 @@ func (j *Judge) All() []Verdict {
 	if j.h.Run.Events {
 		all = append(all, j.events())
 	}
-	for _, v := range []Verdict{j.tokens(), j.watches(), j.outdated()} {
+	for _, v := range []Verdict{j.tokens(), j.watches(), j.outdated(), j.reconnected()} {
 		if v.Looked > 0 {
 			all = append(all, v)
 		}

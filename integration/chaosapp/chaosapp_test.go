@@ -23,7 +23,7 @@ const (
 	passed = `(?s)\nkill .*\npause .*\ncut .*\noutage .*\nrolling .*\nlogins are kept +ok.*\nlogouts hold +ok`
 	// carelessStore makes the Express example take an error of the store for a missing session.
 	carelessStore = `const get = store.get.bind(store); store.get = (id, done) => get(id, (_, found) => done(null, found));`
-	outage        = "1s outage * 8s"
+	cutOff        = "1s cut host/node-1,node-2,node-3 8s"
 )
 
 func TestVerdicts(t *testing.T) {
@@ -38,13 +38,13 @@ func TestVerdicts(t *testing.T) {
 		{name: "Express", want: passed},
 		{name: "Go", start: "go run ./examples/login", flags: "-start-timeout 5m", want: passed},
 		{name: "no backups", flags: "-backups 0", wantCode: 1, want: `\nkill +node-1 +\S+ s +[1-9]`},
-		{name: "errors as logouts", start: changedExpress("s/^const app = /" + carelessStore + " &/"), schedule: outage,
-			wantCode: 1, want: `\noutage +\* +\S+ s +[1-9]`},
-		{name: "a limit on gaps", flags: "-max-gap 2s", schedule: "1s cut host/node-1,node-2,node-3 4s",
+		{name: "errors as logouts", start: changedExpress("s/^const app = /" + carelessStore + " &/"), schedule: cutOff,
+			wantCode: 1, want: `\ncut +host / \S+ +\S+ s +[1-9]`},
+		{name: "a limit on gaps", flags: "-max-gap 2s", schedule: cutOff,
 			wantCode: 1, want: `(?s)logins are kept +ok.*\navailable +violated`},
 		{name: "sessions in memory", start: changedExpress("s/{ store, /{ /"), wantCode: 3, want: "does not keep its sessions in the lab"},
 		{name: "exit at the start", start: "echo no database; exit 4", wantCode: 3, want: `has exited \(exit status 4\).*no database`},
-		{name: "exit in a fault", start: changedExpress("s/^app.listen/app.use((err, req, res, next) => process.exit(5)); &/"), schedule: outage,
+		{name: "exit in a fault", start: changedExpress("s/^app.listen/app.use((err, req, res, next) => process.exit(5)); &/"), schedule: cutOff,
 			wantCode: 1, want: `(?s)logins are kept +undecided.*has exited \(exit status 5\)`},
 		{name: "no answer", start: "sleep 600", flags: "-start-timeout 1s", wantCode: 3, want: "has not answered within 1s"},
 	} {
