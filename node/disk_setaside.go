@@ -69,7 +69,7 @@ func (n *Node) replaceDamagedStore(ctx context.Context) error {
 	}
 	where, err := n.cfg.Store.(setAsider).SetAside()
 	if err != nil {
-		return fmt.Errorf("%w: the files cannot be set aside: %w", cause, err)
+		return fmt.Errorf("%w: the files cannot be moved away: %w", cause, err)
 	}
 	n.log.Warn("moved the damaged files aside: the other nodes have their sessions and will replicate them to this node", "in", where)
 	n.noteDamage(report.Damage, where)

@@ -144,7 +144,7 @@ func verdict(undone map[race]bool) string {
 	case undone[alone]:
 		return "undone"
 	case undone[withTab]:
-		return "undone only with a tab"
+		return "a second tab can undo it"
 	}
 	return "holds"
 }

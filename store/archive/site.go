@@ -120,11 +120,11 @@ func (l *Log) judgeDisk(ctx context.Context) error {
 	}
 	disk, ok := l.Backend.(notingDisk)
 	if !ok {
-		return errors.New("the disk has missed an opening of the cluster, and cannot be set aside: empty it")
+		return errors.New("the disk has missed an opening of the cluster, and its files cannot be moved away: empty it")
 	}
 	where, err := disk.SetAsideOutdated()
 	if err != nil {
-		return fmt.Errorf("the disk has missed an opening of the cluster, and cannot be set aside: %w", err)
+		return fmt.Errorf("the disk has missed an opening of the cluster, and its files cannot be moved away: %w", err)
 	}
 	l.warnSetAside(where, opening)
 	l.saveNote(note{})
