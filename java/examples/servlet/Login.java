@@ -22,10 +22,7 @@ public final class Login extends HttpServlet {
 
     @Override
     protected void doPost(HttpServletRequest request, HttpServletResponse response) {
-        HttpSession before = request.getSession(false);
-        if (before != null) {
-            before.invalidate();
-        }
+        request.getSession().invalidate(); // A login gets a new session too.
         if (request.getServletPath().equals("/login")) {
             request.getSession().setAttribute("user", request.getParameter("user"));
         }
