@@ -4,10 +4,17 @@ package shell
 
 import (
 	"os/exec"
+	"sync"
 	"syscall"
 )
 
+// starting lets one process start at a time. A start occupies one of Go's processors until the child runs. On a busy machine, several would
+// occupy them all, and stall the lab's switch, which runs in this process.
+var starting sync.Mutex
+
 func startGroup(cmd *exec.Cmd) error {
+	starting.Lock()
+	defer starting.Unlock()
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	return cmd.Start()
 }
