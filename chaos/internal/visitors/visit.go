@@ -21,14 +21,17 @@ const (
 // Visit lets the visitors use the application until ctx is done. Commands that are running then may finish.
 func (c *Crowd) Visit(ctx context.Context, r Recorder) {
 	spacing := time.Duration(float64(time.Second) / c.Rate)
+	began, round := time.Now(), time.Duration(c.Count)*spacing
 	var all sync.WaitGroup
 	for i, v := range c.visitors {
 		v.turns = i / briefEvery % briefTurns // The brief visitors do not all log out at once.
 		all.Go(func() {
-			pause := time.Duration(i) * spacing
+			// Each visitor keeps its place in the round, so that those whom a fault has held up do not stay in step.
+			first := began.Add(time.Duration(i) * spacing)
+			pause := time.Until(first)
 			for sleep.For(ctx, pause) {
 				visit{v, r, history.Visits}.takeTurn(context.WithoutCancel(ctx))
-				pause = time.Duration(c.Count) * spacing
+				pause = round - time.Since(first)%round
 			}
 		})
 	}

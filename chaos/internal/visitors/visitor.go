@@ -45,6 +45,7 @@ func (v *visitor) run(ctx context.Context, kind history.Kind, l login) (output s
 	if err := os.WriteFile(v.jarFile, l.jar, 0o600); err != nil {
 		return "", l, err
 	}
+	defer os.Remove(v.jarFile) // Overwriting it would wait for the disk on ext4, and that time would count as a gap.
 	env := slices.Concat(v.Env, []string{"VISITOR=" + v.name, "JAR=" + v.jarFile})
 	output, err = shell.Run(ctx, v.lineOf(kind), env, v.Timeout)
 	jar, jarErr := readJar(v.jarFile)
