@@ -44,11 +44,11 @@ func (d drawnCell) String() string {
 		s.nodes, s.backups, s.zones, s.split, s.hasDisks, s.isEmbedded, d.trouble.name, d.lasts, d.step, name(d.target))
 }
 
-// bothSidesServe reports whether the trouble is a partition into halves under available. Each half takes over at once, so until they have
-// merged, reads may be outdated and writes may conflict (G4, G5). No session may be missing even then (G12).
+// bothSidesServe reports whether the trouble is a partition under available: the zone takes over because it is no minority, and the others
+// because clients ask them. Reads may then be outdated and writes may conflict (G4, G5). No session may be missing even so (G12).
 func (d drawnCell) bothSidesServe() bool {
-	isHalf := 2*len(d.setup.nodesIn("z1")) == d.setup.nodes
-	return d.trouble.name == zoneOutage.name && isHalf && d.setup.split == node.SplitAvailable
+	isMinority := 2*len(d.setup.nodesIn("z1")) < d.setup.nodes
+	return d.trouble.name == zoneOutage.name && !isMinority && d.setup.split == node.SplitAvailable
 }
 
 func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))] }
