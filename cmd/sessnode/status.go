@@ -109,6 +109,10 @@ func askStatus(ctx context.Context, c *client.Client, addr string) (s clusterSta
 	ctx, cancel := context.WithTimeout(ctx, remote.PollTimeout)
 	defer cancel()
 	s.members = remote.Values(remote.AskAll[node.Status](ctx, c, "status", ""))
+	document, err = report.WithClusterZones(document, s.members)
+	if err != nil {
+		return s, err
+	}
 	s.document, err = report.WithClusterGroups(document, s.members)
 	return s, err
 }

@@ -1,2 +1,2 @@
-// Package safety decides from the members' statuses whether any one node may be stopped. It asks no member, and does not wait.
+// Package safety decides from the members' statuses whether any one node, or a zone, may be stopped. It asks no member, and does not wait.
 package safety

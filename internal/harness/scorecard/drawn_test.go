@@ -102,9 +102,9 @@ func (r *trial) stepIfSafe() (isTaken bool) {
 	}
 	all, zone := r.statuses(), r.setup.zoneOf(r.cell.target)
 	isSafe := safety.Judge(all, nil).Obstacle == ""
-	if r.cell.step == zoneLoss { // An operator reads the table of any one node.
+	if r.cell.step == zoneLoss { // An operator may run the status command on any node.
 		isSurvivable := func(z node.ZoneStatus) bool { return z.Zone == zone && z.Survivable }
-		isSafe = slices.ContainsFunc(all, func(s node.Status) bool { return slices.ContainsFunc(s.Zones, isSurvivable) })
+		isSafe = slices.ContainsFunc(all, func(s node.Status) bool { return slices.ContainsFunc(safety.Zones(s, all), isSurvivable) })
 	}
 	if !isSafe {
 		return false

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -45,7 +46,16 @@ func WithClusterGroups(document []byte, members []node.Status) ([]byte, error) {
 	if len(silent) > 0 {
 		warnings = append(warnings, warning.BacklogsIncomplete.With(strings.Join(silent, ", ")))
 	}
-	var raw map[string]json.RawMessage // keeps the fields of a later release
+	return withFields(document, map[string]any{
+		"groups":      s.Groups,
+		"warnings":    append([]string{}, warning.Texts(warnings)...),
+		"warning_ids": append([]string{}, warning.IDs(warnings)...),
+	})
+}
+
+// withFields replaces some fields of a status, and keeps all others, even those of a later release.
+func withFields(document []byte, replaced map[string]any) ([]byte, error) {
+	var raw map[string]json.RawMessage
 	if err := exactjson.UnmarshalWire(document, &raw); err != nil {
 		return nil, fmt.Errorf("status: the node's answer: %w", err)
 	}
@@ -53,9 +63,7 @@ func WithClusterGroups(document []byte, members []node.Status) ([]byte, error) {
 	for name, value := range raw {
 		fields[name] = value
 	}
-	fields["groups"] = s.Groups
-	fields["warnings"] = append([]string{}, warning.Texts(warnings)...)
-	fields["warning_ids"] = append([]string{}, warning.IDs(warnings)...)
+	maps.Copy(fields, replaced)
 	return exactjson.MarshalWire(fields)
 }
 

@@ -6,8 +6,22 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/internal/cluster/safety"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
 	"github.com/sessnode/sessnode/node"
 )
+
+// WithClusterZones returns a node's status, with the objections of the other members in its table of zones.
+func WithClusterZones(document []byte, members []node.Status) ([]byte, error) {
+	var own node.Status
+	if err := exactjson.UnmarshalWire(document, &own); err != nil {
+		return nil, fmt.Errorf("status: the node's answer: %w", err)
+	}
+	if len(own.Zones) == 0 {
+		return document, nil
+	}
+	return withFields(document, map[string]any{"zones": safety.Zones(own, members)})
+}
 
 // printZones says for each zone whether the cluster would survive its loss.
 func printZones(w io.Writer, s node.Status) error {
