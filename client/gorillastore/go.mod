@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/gorilla/sessions v1.4.0
-	github.com/sessnode/sessnode v0.0.0-20270103044857-8b2df42aa1f7
+	github.com/sessnode/sessnode v0.0.0-20270103052818-a66ee223a07a
 )
 
 require (
