@@ -16,7 +16,10 @@ type illness struct {
 
 var (
 	dead = illness{"dead", func(c *cluster) { c.kill(0) }}
-	deaf = illness{"receives nothing", func(c *cluster) { c.CutOneWay(simnet.Any, host(0)) }}
+	deaf = illness{"receives nothing", func(c *cluster) {
+		c.machines[0].isUnreachable.Store(true)
+		c.CutOneWay(simnet.Any, host(0))
+	}}
 
 	slowLink = illness{"slow link to n2", func(c *cluster) {
 		c.suspect(1)
@@ -38,7 +41,7 @@ func lossy(percentOut, percentIn float64) illness {
 }
 
 func flapping(downMS, upMS int) illness {
-	return cycle("flaps", downMS, upMS, func(c *cluster) { c.Isolate(host(0)) }, (*cluster).Heal)
+	return cycle("flaps", downMS, upMS, func(c *cluster) { c.isolate(0) }, (*cluster).mend)
 }
 
 func crashing(downMS, upMS int) illness {
