@@ -109,3 +109,24 @@ func withSpareCopy(t *testing.T) (w *world, n *simNode, slot uint32, former repl
 	}
 	return w, n, slot, former, third
 }
+
+// The primary has saved a commit that waits for its backup, completes it by an eviction, and crashes. The backup takes over without it.
+func TestCommitThatAnEvictionCompletesSurvivesOnDisk(t *testing.T) {
+	for phase := range 5 { // Regular saves are half a second apart.
+		r := newTrial(t, worldConfig{seed: 1, nodes: 2, slots: 4, backups: 1, stores: true, detectsSplits: true, multipleDeaths: true})
+		r.run(time.Duration(phase) * 100 * time.Millisecond)
+		r.partition([]string{r.primary.name}, cutDrop)
+		got := r.set(r.primary, "new", replica.DurableAll)
+		r.await("the eviction", 5*time.Second, r.hasEvicted)
+		r.run(150 * time.Millisecond)
+		if !got.given || got.Status != replica.StatusOK {
+			t.Fatalf("the commit has the answer %+v", got)
+		}
+		r.kill(r.primary.name, 100*time.Millisecond)
+		r.run(2 * time.Second)
+		r.heal()
+		r.restart(r.primary.name)
+		r.run(5 * time.Second)
+		r.wantValue(r.id, "v", "new")
+	}
+}
