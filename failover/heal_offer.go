@@ -44,13 +44,6 @@ func (c *Core) offerNext(now replica.Instant, s *slot, crowded bool, fx *replica
 	c.budget.spend(now, s.data.OfferNext(now, to, c.nextTransferID(), fx))
 }
 
-// dropUnwantedCopy drops a copy that was kept after its merge, if this node drains or needs the memory, and the primary lives.
-func (c *Core) dropUnwantedCopy(s *slot) {
-	if s.data.IsMerged() && s.lostSince == 0 && !c.acceptsCopies() {
-		s.data.Drop()
-	}
-}
-
 // expectOffers makes a slot that this node has just taken over consult the members with stale copies before it answers
 // requests. Their own announcements may be late.
 func (c *Core) expectOffers(q *slotElection) {

@@ -15,6 +15,7 @@ import (
 // offering is the sender's side of an offer.
 type offering struct {
 	diverged bool // diverged means that anti-entropy found this backup to differ from its primary.
+	keeps    bool // keeps is set by KeepAfterMerge.
 
 	id           uint64
 	to           Boot
@@ -55,9 +56,12 @@ func (s *Slot) Offers() bool {
 // would restart empty. This way it continues from B's copy, which is reported as outdated.
 func (s *Slot) IsMerged() bool { return s.role == Holder && s.offering.merged }
 
+// KeepAfterMerge makes a stale replica keep its copy for as long as the slot has no backup; see IsMerged.
+func (s *Slot) KeepAfterMerge() { s.offering.keeps = s.role == Holder }
+
 // endMerge drops a stale copy that the primary has merged, unless it is the slot's second copy.
 func (s *Slot) endMerge() {
-	if s.cfg.KeepsMergedCopies && len(s.claim.Backups) == 0 {
+	if s.offering.keeps && len(s.claim.Backups) == 0 {
 		s.offering.merged = true
 	} else {
 		s.Drop()
@@ -104,7 +108,7 @@ func (s *Slot) OfferNext(now Instant, to Boot, id uint64, fx *Effects) (sizeByte
 		if o.to == to && !o.refused {
 			timeouts = min(o.timeouts+1, offerDoublingsMax)
 		}
-		*o = offering{diverged: o.diverged, id: id, to: to, announced: o.announced && o.to == to, timeouts: timeouts}
+		*o = offering{diverged: o.diverged, id: id, to: to, announced: o.announced && o.to == to, timeouts: timeouts, keeps: o.keeps}
 		m.Lineage = s.lineage
 		// The primary that a stale replica followed last has everything that the stale replica has.
 		o.listNext = (to != s.backup.lastPrimary || s.role == Backup) && s.Known()+s.requests.byID.Len() > 0 && !s.isSuperseded()

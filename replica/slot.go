@@ -24,9 +24,6 @@ type Config struct {
 	Store      *Store  // Store tracks the saves in flight. It is nil if the node has no store.
 	Clock      *Clock  // Clock issues this incarnation's timestamps. It is guarded by the same lock as the slots.
 
-	// KeepsMergedCopies makes a stale replica keep its copy after the merge, for as long as the slot has no backup; see [Slot.IsMerged].
-	KeepsMergedCopies bool
-
 	// SharedSlack is the lowest Limits.AccessSlack of all members, this one included. Zero stands for this node's own.
 	SharedSlack time.Duration
 	// Lacking has the features that some member lacks. For events, the slots read Groups.Unsupported instead.
