@@ -104,11 +104,12 @@ func (n *Node) searchAddresses() []string {
 	found := map[string]bool{}
 	alive := n.gossip.alive()
 	n.mu.Lock()
+	maps.Copy(found, n.members.answered)
 	for _, a := range n.members.known {
 		all = append(all, a.addr)
+		delete(found, a.addr) // A member that has answered stays dead for gossip until its refutation arrives, which the next search fetches.
 	}
 	maps.Copy(found, n.members.forgotten)
-	maps.Copy(found, n.members.answered)
 	for _, m := range alive {
 		found[m.addr] = !n.isElsewhere(m)
 	}
