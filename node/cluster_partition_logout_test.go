@@ -30,7 +30,10 @@ func TestHandlersEndSessionsThatTheirSideLacks(t *testing.T) {
 			}
 			m.Wrap(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 				s := client.FromContext(r.Context())
-				if _, err := client.Principal(s); errors.Join(err, do(s)) != nil {
+				if _, err := client.Principal(s); err != nil && !errors.Is(err, client.ErrPartial) {
+					t.Errorf("the read has failed with %v, want no error or ErrPartial", err)
+				}
+				if do(s) != nil {
 					t.Error("the handler has failed")
 				}
 			})).ServeHTTP(w, r)

@@ -83,6 +83,8 @@ func TestWhyASessionEnded(t *testing.T) {
 		c.Isolate("10.0.0.1")
 		c.Isolate("10.0.0.3")
 		failedAt := time.Now()
+		time.Sleep(2 * time.Second)
+		c.redis(1, "shop", "SET "+key("z")+" v EX 600") // The survivor waits for a request.
 		time.Sleep(time.Minute)
 		where, err := f.client.Locate(t.Context(), doomed)
 		c.must(err)
