@@ -12,9 +12,19 @@ import (
 // stopLimit is how long a server has between SIGTERM and SIGKILL.
 const stopLimit = 5 * time.Second
 
-// supervised runs the line in $1 beside a watcher, which kills the group when descriptor 3 reaches its end. Only this process has the other
-// end of that pipe, so the server ends even if this process is killed.
-const supervised = `(trap '' TERM; read -r nothing <&3; kill -s KILL 0) >/dev/null 2>&1 &
+// supervised runs the line in $1 beside a watcher, which kills the session when descriptor 3 reaches its end. Only this process has the other
+// end of that pipe, so the server ends even if this process is killed. The watcher kills its own group last.
+// In a stat file, the group and the session are the third and fourth fields after the program's name.
+const supervised = `(
+	trap '' TERM
+	read -r nothing <&3
+	for file in /proc/[0-9]*/stat; do
+		read -r stat <"$file" || continue
+		set -- ${stat##*") "}
+		[ "$4" = $$ ] && [ "$3" != $$ ] && kill -s KILL -- "-$3"
+	done
+	kill -s KILL 0
+) >/dev/null 2>&1 &
 exec sh -c "$1" 3<&-`
 
 // Serve runs a command line until ctx is done, with its output in a log. It returns an error if the line ends before that.
@@ -31,7 +41,7 @@ func Serve(ctx context.Context, line string, env []string, log io.Writer) error 
 	cmd.Stdout = io.MultiWriter(log)
 	cmd.Stderr = cmd.Stdout
 	cmd.WaitDelay = stopLimit
-	if err := startGroup(cmd); err != nil {
+	if err := startSession(cmd); err != nil {
 		return err
 	}
 	_ = waitGroup(cmd) // ProcessState has the reason, also after the exit code 0.

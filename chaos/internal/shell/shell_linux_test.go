@@ -68,9 +68,22 @@ func TestServeLetsChildrenStopGracefully(t *testing.T) {
 	}
 }
 
+// inOwnGroup prints the id of a process outside the shell's group, because timeout makes a group of its own.
+const inOwnGroup = `timeout 60 sh -c 'echo $$; exec sleep 60' & wait`
+
+func TestServeStopsOtherGroups(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var pid strings.Builder
+	if err := Serve(ctx, inOwnGroup, nil, cancellingLog{&pid, cancel}); err != nil {
+		t.Fatal(err)
+	}
+	awaitEnd(t, pid.String())
+}
+
 func TestServerEndsWithAKilledParent(t *testing.T) {
 	if os.Getenv("IS_PARENT") != "" {
-		t.Fatal(Serve(t.Context(), "sleep 60 & echo $!; wait", nil, os.Stdout))
+		t.Fatal(Serve(t.Context(), `sleep 60 & printf '%s ' $!; `+inOwnGroup, nil, os.Stdout))
 	}
 	parent := exec.CommandContext(t.Context(), os.Args[0], "-test.run", t.Name())
 	parent.Env = append(os.Environ(), "IS_PARENT=1")
@@ -78,12 +91,14 @@ func TestServerEndsWithAKilledParent(t *testing.T) {
 	if err := errors.Join(err, parent.Start()); err != nil {
 		t.Fatal(err)
 	}
-	pid, err := bufio.NewReader(out).ReadString('\n')
+	pids, err := bufio.NewReader(out).ReadString('\n')
 	if err := errors.Join(err, parent.Process.Kill()); err != nil {
 		t.Fatal(err)
 	}
 	_ = parent.Wait() // It was killed.
-	awaitEnd(t, pid)
+	for pid := range strings.FieldsSeq(pids) {
+		awaitEnd(t, pid)
+	}
 }
 
 // awaitEnd waits until a process is gone or a zombie.
