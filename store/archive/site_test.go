@@ -380,6 +380,7 @@ func (s *twoSites) startOnceWithoutStandby() {
 }
 
 // One machine of the standby is broken at the takeover. After its repair, it starts with the settings that it always had.
+// The difference deserves no warning, because data centres of different sizes have it too.
 func TestSiteOpenedWithLowerExpectAcceptsRepairedNodes(t *testing.T) {
 	runSites(t, func(s *twoSites) {
 		s.east.Kill(s.eastMachines...)
@@ -394,8 +395,8 @@ func TestSiteOpenedWithLowerExpectAcceptsRepairedNodes(t *testing.T) {
 		s.west.Settle()
 		s.east.Start(0, s.eastMachines...)
 		s.awaitOneCluster()
-		s.west.AwaitStatus("the lower setting is reported", func(status node.Status) bool {
-			return strings.Contains(strings.Join(status.Warnings, "\n"), "-expect")
+		s.west.AwaitStatus("no warning names the lower setting", func(status node.Status) bool {
+			return !strings.Contains(strings.Join(status.Warnings, "\n"), "-expect")
 		})
 		s.west.Verify()
 	})
