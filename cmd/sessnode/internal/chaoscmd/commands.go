@@ -84,6 +84,10 @@ func defineMaxGap(flags *flag.FlagSet, limits *check.Limits) {
 	const usage = "`LIMITS` on how long a fault may leave a session without an answer, such as 2s, or 2s,cut=10s to allow one kind more (default none)"
 	var given []string
 	flags.Func("max-gap", usage, func(text string) (err error) {
+		if text == flagvalue.None {
+			given, limits.Gaps = nil, nil
+			return nil
+		}
 		given = append(given, text)
 		limits.Gaps, err = chaos.ParseGaps(strings.Join(given, ","))
 		return err
