@@ -84,7 +84,7 @@ func (c *Core) adoptClaim(now replica.Instant, from replica.Boot, claim replica.
 	default:
 		s.dispute.mustYield = role == replica.Primary
 		s.data.Retire(claim, fx)
-		isEvicted := role == replica.Backup && claim.Primary == before.Primary
+		isEvicted := role == replica.Backup && claim.Primary == before.Primary && c.cfg.Backups > 0
 		hasThirdMember := len(c.alive) > 1 // Otherwise the next transfer would replace the copy at once.
 		if isEvicted && hasThirdMember && c.acceptsCopies() {
 			s.data.KeepAfterMerge()
