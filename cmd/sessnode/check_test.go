@@ -218,6 +218,31 @@ func TestCheckAsksAboutSeveralSites(t *testing.T) {
 	}
 }
 
+func TestCheckPrintsNoPatternThatCoversAnotherSite(t *testing.T) {
+	r, id := startRealRedis(t, t.TempDir(), "r"), testID(0, 24)
+	for _, c := range []struct{ prefixes, match, obstacle string }{
+		{"{shop}:sess:", "{shop}:sess:*", ""},
+		{"shop[eu]:sess:", `shop\[eu\]:sess:*`, ""},
+		{`App\Shop:sess:`, `App\\Shop:sess:*`, ""},
+		{"*:sess:", `\*:sess:*`, ""},
+		{"7:sess:", "7:sess:*", ""},
+		{"{shop}:sess: {wiki}:sess:", "no pattern", "several prefixes"},
+		{id + ":sess:", "no pattern", "may be a secret"},
+	} {
+		r.do("FLUSHALL", "SET blog:sess:"+id+" v")
+		for prefix := range strings.FieldsSeq(c.prefixes) {
+			r.do("SET '" + prefix + id + "' v")
+		}
+		_, out, _ := run(t, "check", r.url())
+		if !strings.Contains(out, "\n  "+c.match+" (keys: ") || !strings.Contains(out, c.obstacle) || strings.Contains(out, id[:8]) {
+			t.Errorf("%s: want %q and %q in:\n%s", c.prefixes, c.match, c.obstacle, out)
+		}
+		if got := strings.TrimSpace(r.try("KEYS '" + c.match + "'")); c.obstacle == "" && got != c.prefixes+id {
+			t.Errorf("for %s, Redis finds %q", c.match, got)
+		}
+	}
+}
+
 // testID returns the i-th id of a library that encodes random bytes in Base64.
 func testID(i, randomBytes int) string {
 	sum := sha512.Sum512([]byte{byte(i)})

@@ -98,6 +98,9 @@ func logOut(ctx context.Context, std *display.Streams, finder *lookup.Finder, us
 	if err == nil && block > 0 {
 		r.Blocked = block.String()
 		r.WithoutUsers, err = finder.AppsWithoutUsers(ctx, result)
+		if err == nil {
+			r.WithoutUserRule, err = finder.LibrariesWithoutUserRule(ctx, result.Apps)
+		}
 	}
 	r.Complete = err == nil
 	return r, err
@@ -113,6 +116,8 @@ type logoutReport struct {
 
 	// WithoutUsers has the applications in which a block may have no effect, because none of their sessions has a user.
 	WithoutUsers []string `json:"applications_without_users,omitempty"`
+	// WithoutUserRule has, by application, the named libraries on which a block has no effect unless they send SESSION.LOGIN.
+	WithoutUserRule map[string][]string `json:"libraries_without_user_rule,omitempty"`
 	// Unindexed counts, by application, the sessions of other users that are older than their user rule.
 	Unindexed map[string]int `json:"unindexed,omitempty"`
 
@@ -123,6 +128,12 @@ func (r logoutReport) warn(w io.Writer) {
 	for _, app := range r.WithoutUsers {
 		fmt.Fprintf(w, "WARNING: no session of application %s has a user. If anybody is logged in there, sessnode cannot see the logins, so the "+
 			"logout and the block have no effect there: say where the user is, as with a user: rule, and repeat the command\n", display.Quote(app))
+	}
+	for _, app := range slices.Sorted(maps.Keys(r.WithoutUserRule)) {
+		for _, library := range r.WithoutUserRule[app] {
+			fmt.Fprintf(w, "WARNING: no rule says where library %s has its user, so the logout and the block have no effect on its sessions in "+
+				"application %s, unless that sends SESSION.LOGIN: add a user: rule, and repeat the command\n", display.Escape(library), display.Quote(app))
+		}
 	}
 	for _, app := range slices.Sorted(maps.Keys(r.Unindexed)) {
 		fmt.Fprintf(w, "WARNING: when application %s logs users out itself, it misses %s from before its user rule: run 'sessnode reindex'\n",
@@ -160,13 +171,13 @@ func printLogout(w io.Writer, r logoutReport) error {
 	var withUsers []string
 	for _, app := range slices.Sorted(maps.Keys(r.Applications)) {
 		fmt.Fprintf(&text, "ended %s of %s in %s\n", sessionCount(r.Applications[app]), display.QuoteUser(r.User), display.Quote(app))
-		if !slices.Contains(r.WithoutUsers, app) {
+		if !slices.Contains(r.WithoutUsers, app) && len(r.WithoutUserRule[app]) == 0 {
 			withUsers = append(withUsers, display.Quote(app))
 		}
 	}
 	switch {
 	case r.Blocked == "":
-	case len(r.WithoutUsers) == 0:
+	case len(r.WithoutUsers) == 0 && len(r.WithoutUserRule) == 0:
 		fmt.Fprintf(&text, "new sessions are refused for %s\n", r.Blocked)
 	case len(withUsers) > 0:
 		fmt.Fprintf(&text, "new sessions are refused for %s in %s\n", r.Blocked, strings.Join(withUsers, ", "))

@@ -36,19 +36,23 @@ func (n Namespaces) Add(key string) {
 // Match returns the -match for the sessions that a rule's pattern describes. That is their namespace if they have an index, and otherwise
 // their prefix. Where the prefix does not tell sessions from other keys, the length of their ids does.
 func (n Namespaces) Match(pattern string) string {
-	prefix, suffix := strings.TrimSuffix(pattern, "*"), ""
-	counted := countedPart.FindAllStringIndex(pattern, -1)
-	if len(counted) > 0 {
-		prefix = strings.TrimSuffix(pattern[:counted[0][0]], "*")
-		suffix = pattern[counted[len(counted)-1][1]:]
-	}
+	prefix, suffix := aroundID(pattern)
 	if namespace, ok := n.of(prefix); ok {
 		return namespace + "*"
 	}
-	if len(counted) == 0 || isCommonPrefix(prefix) {
+	if !countedPart.MatchString(pattern) || isCommonPrefix(prefix) {
 		return countedPart.ReplaceAllStringFunc(pattern, spelledOut)
 	}
 	return prefix + "*" + suffix
+}
+
+// aroundID returns the parts of a rule's pattern before and after the id.
+func aroundID(pattern string) (prefix, suffix string) {
+	counted := countedPart.FindAllStringIndex(pattern, -1)
+	if len(counted) == 0 {
+		return strings.TrimSuffix(pattern, "*"), ""
+	}
+	return strings.TrimSuffix(pattern[:counted[0][0]], "*"), pattern[counted[len(counted)-1][1]:]
 }
 
 // of returns the namespace of the sessions whose prefix matches a pattern, if they have an index.

@@ -16,6 +16,7 @@ type prefixGroups map[string]*prefixGroup
 
 type prefixGroup struct {
 	prefix    string
+	actual    *libraries.ActualPrefix
 	keys      int
 	databases []int
 	shape     *libraries.Group // shape is the survey's largest group among the keys, or nil.
@@ -30,8 +31,11 @@ func (all prefixGroups) add(k key, shape *libraries.Group) {
 	if all[prefix] == nil && len(all) >= shapesMax {
 		prefix, shape = "", nil
 	}
-	g := cmp.Or(all[prefix], &prefixGroup{prefix: prefix})
-	all[prefix] = g
+	if all[prefix] == nil {
+		all[prefix] = &prefixGroup{prefix: prefix, actual: libraries.NewActualPrefix(prefix + "*")}
+	}
+	g := all[prefix]
+	g.actual.Add(k.name)
 	g.keys++
 	g.databases = withDatabase(g.databases, k.database)
 	if shape != nil && (g.shape == nil || shape.Keys > g.shape.Keys) {
@@ -59,7 +63,7 @@ func (c *checker) describeLargest() *Sessions {
 		return new(c.describeUnprotected(g.shape))
 	}
 	s := &Sessions{Pattern: g.prefix + "*", Databases: g.databases, Keys: g.keys, Candidates: []Candidate{}}
-	s.Match = c.sessions.namespaces.Match(s.Pattern)
+	s.Match, s.MatchObstacle = c.sessions.matchFor(g.actual)
 	s.proposeSafeRule(s.Pattern)
 	s.Unlisted.Protection += " Narrow the pattern if it also matches other keys."
 	return s

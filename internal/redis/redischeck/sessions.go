@@ -33,6 +33,7 @@ type sessions struct {
 	unprotected  *libraries.Survey
 	protected    map[Rule]*libraries.Group
 	databases    map[*libraries.Group][]int
+	prefixes     map[*libraries.Group]*libraries.ActualPrefix
 	mergeSamples map[Rule]mergeSample
 	unruled      prefixGroups
 	sites        sites
@@ -43,6 +44,7 @@ func newSessions(named []libraries.Use) sessions {
 	return sessions{
 		unprotected: libraries.NewSurvey(named, shapesMax), protected: map[Rule]*libraries.Group{}, databases: map[*libraries.Group][]int{},
 		mergeSamples: map[Rule]mergeSample{}, unruled: prefixGroups{}, namespaces: libraries.Namespaces{},
+		prefixes: map[*libraries.Group]*libraries.ActualPrefix{},
 	}
 }
 
@@ -53,7 +55,8 @@ func (c *checker) countSession(k key) {
 		return
 	}
 	var g *libraries.Group
-	switch rule := c.target.Rule(k.name); {
+	rule := c.target.Rule(k.name)
+	switch {
 	case rule == Rule{}:
 		g = c.sessions.unprotected.Add(k.name, time.Duration(max(k.ttlMillis, 0))*time.Millisecond)
 		c.sessions.unruled.add(k, g)
@@ -64,9 +67,23 @@ func (c *checker) countSession(k key) {
 		prefix, pattern := c.target.Prefix(k.name)
 		c.sessions.sites.add(k.database, prefix, pattern)
 	}
-	if g != nil {
-		c.sessions.databases[g] = withDatabase(c.sessions.databases[g], k.database)
+	if g == nil {
+		return
 	}
+	c.sessions.databases[g] = withDatabase(c.sessions.databases[g], k.database)
+	if c.sessions.prefixes[g] == nil {
+		c.sessions.prefixes[g] = libraries.NewActualPrefix(cmp.Or(rule.Pattern, g.Pattern()))
+	}
+	c.sessions.prefixes[g].Add(k.name)
+}
+
+// matchFor returns the -match for some keys, or else the reason why there is none.
+func (s *sessions) matchFor(prefix *libraries.ActualPrefix) (match, obstacle string) {
+	pattern, err := prefix.Pattern()
+	if err != nil {
+		return "", err.Error()
+	}
+	return s.namespaces.Match(pattern), ""
 }
 
 func (c *checker) reportSessions() {
@@ -102,7 +119,7 @@ func (c *checker) describeProtected(rule Rule, g *libraries.Group) Sessions {
 		s = c.describe(g, []libraries.Use{rule.Use})
 	}
 	s.Pattern, s.Rule, s.InEffect = rule.Pattern, rule.Kind+"="+rule.Pattern, true
-	s.Match = c.sessions.namespaces.Match(rule.Pattern)
+	s.Match, s.MatchObstacle = c.sessions.matchFor(c.sessions.prefixes[g])
 	s.RuleSource, s.Protection = rule.Source, protectionOfKind[rule.Kind]
 	s.MergeSampled, s.Mergeable = c.sessions.mergeSamples[rule].read, c.sessions.mergeSamples[rule].mergeable
 	return s
@@ -112,7 +129,7 @@ func (c *checker) describeUnprotected(g *libraries.Group) Sessions {
 	candidates := g.Candidates()
 	s := c.describe(g, candidates)
 	s.Pattern = g.Prefix + "*" + g.Suffix
-	s.Match = c.sessions.namespaces.Match(g.Pattern())
+	s.Match, s.MatchObstacle = c.sessions.matchFor(c.sessions.prefixes[g])
 	s.proposeSafeRule(g.Pattern())
 	if len(candidates) > 0 && !slices.ContainsFunc(candidates, func(u libraries.Use) bool { return u.IDs != candidates[0].IDs }) {
 		// A program may apply Rule without asking anybody, so it gets no kind that a wrong guess would turn against logins.

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/sessnode/sessnode/redis/internal/datatype"
@@ -67,6 +68,28 @@ func (rules pathRules) of(key string) *PathRule {
 
 // HasUserRules reports whether [Set.UserRuleOf] may return a rule for some key.
 func (r Set) HasUserRules() bool { return len(r.users)+len(r.namedUsers) > 0 }
+
+// LibrariesWithoutUserRule returns the named libraries for whose sessions no rule says where the user is.
+func (r Set) LibrariesWithoutUserRule() (names []string) {
+	for i, use := range r.Uses {
+		hasRule := func(keys *libraryKeys) bool {
+			return keys.useIndex == i && slices.ContainsFunc(r.users, keys.getUserFrom)
+		}
+		if use.User == "" && !slices.ContainsFunc(r.libraryKeys, hasRule) {
+			names = append(names, use.String())
+		}
+	}
+	return names
+}
+
+// getUserFrom reports whether a rule says where some of the keys have their user, as far as the texts of the patterns show that.
+func (keys *libraryKeys) getUserFrom(rule *PathRule) bool {
+	isUnderPrefix := strings.HasPrefix(rule.Pattern, keys.use.Prefix) || keys.prefixed.Matches(rule.Pattern)
+	if keys.use.Prefix == "" {
+		isUnderPrefix = literalStart(rule.Pattern) == literalStart(keys.pattern)
+	}
+	return rule.Path != noUserPath && (isUnderPrefix || rule.glob.Matches(keys.pattern))
+}
 
 // UserRuleOf returns the rule that says where a key has its user, or nil.
 func (r Set) UserRuleOf(key string) *PathRule {

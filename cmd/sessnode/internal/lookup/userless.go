@@ -2,6 +2,7 @@ package lookup
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync/atomic"
 
@@ -27,6 +28,27 @@ func (f *Finder) AppsWithoutUsers(ctx context.Context, done Logout) (apps []stri
 		}
 	}
 	return apps, nil
+}
+
+// LibrariesWithoutUserRule returns, by application, the named libraries for which a node or proxy has no rule that says where the user is.
+// It returns none if the nodes are too old to tell their rules.
+func (f *Finder) LibrariesWithoutUserRule(ctx context.Context, apps []string) (map[string][]string, error) {
+	byApp := map[string][]string{}
+	for _, app := range apps {
+		inUse, err := f.RulesInUse(ctx, f.client, app)
+		if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+			return nil, err
+		}
+		var names []string
+		for _, rules := range inUse {
+			names = append(names, rules.LibrariesWithoutUserRule()...)
+		}
+		if len(names) > 0 {
+			slices.Sort(names)
+			byApp[app] = slices.Compact(names)
+		}
+	}
+	return byApp, nil
 }
 
 func (f *Finder) hasUsers(ctx context.Context, app string) (bool, error) {
