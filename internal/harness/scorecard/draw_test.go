@@ -24,6 +24,8 @@ type trouble struct {
 	isSteady bool
 	// measuresCopies means that the trouble lasts until the copies of n1 have been made again.
 	measuresCopies bool
+	// isSatOut means that no client reaches a side that lacks slots, so none may be opened empty.
+	isSatOut bool
 }
 
 type step string
@@ -80,9 +82,13 @@ func draw(seed uint64) drawnCell {
 func steady(i illness) trouble { return trouble{illness: i, isSteady: true} }
 
 var (
-	nodeOutage = trouble{illness: illness{"an outage of n1", func(c *cluster) { c.isolate(0) }}}
+	nodeOutage = trouble{isSatOut: true, illness: illness{"an outage of n1", func(c *cluster) {
+		c.Isolate(host(0))
+		c.wait(300 * time.Millisecond) // An embedded node's server still works on the requests that it has accepted.
+		c.isolate(0)
+	}}}
 
-	wholeOutage = trouble{illness: illness{"an outage of the whole network", func(c *cluster) {
+	wholeOutage = trouble{isSatOut: true, illness: illness{"an outage of the whole network", func(c *cluster) {
 		for i := range c.setup.nodes {
 			c.isolate(i)
 		}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/sessnode/sessnode/failover"
 	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/cluster/safety"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
@@ -155,6 +156,9 @@ func (r *trial) checkStatuses() {
 	for _, s := range r.statuses() {
 		if !s.Ready && asideIn(s) != s.Node {
 			r.t.Errorf("the end: %s is not ready: %s", s.Node, s.Reason)
+		}
+		if emptied := s.Events[string(failover.EventLost)]; emptied > 0 && r.cell.trouble.isSatOut {
+			r.t.Errorf("silence: %s has opened %d slots empty", s.Node, emptied)
 		}
 		for i, id := range s.WarningIDs {
 			claimsLoss := id == "slots-lost" || id == "slots-outdated" || id == "writes-dropped" && !r.cell.bothSidesServe()
