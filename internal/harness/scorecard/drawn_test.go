@@ -28,7 +28,7 @@ var like = flag.String("like", "", "play only the drawn cells whose description 
 
 func TestDrawnCells(t *testing.T) {
 	testenv.Slow(t)
-	if !*isFull {
+	if !testenv.HasSeedCount() {
 		t.Skip("make cells runs these")
 	}
 	isChosen := regexp.MustCompile(*like).MatchString

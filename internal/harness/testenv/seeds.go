@@ -78,8 +78,11 @@ func SeedRange(t testing.TB, usual int) (first uint64, count int) {
 // UsualSeeds reports whether tests run exactly their usual seeds. Only then may a test demand that its seeds together have reached some
 // case, because other seeds can miss it by chance.
 func UsualSeeds() bool {
-	return !testing.Short() && os.Getenv(firstVariable) == "" && os.Getenv(countVariable) == ""
+	return !testing.Short() && os.Getenv(firstVariable) == "" && !HasSeedCount()
 }
+
+// HasSeedCount reports whether SIM_SEEDS is set, as it is in the command that repeats a seed.
+func HasSeedCount() bool { return os.Getenv(countVariable) != "" }
 
 // FirstSeedFlag defines a flag that stands for SIM_FIRST.
 func FirstSeedFlag(name string) { defineAlias(name, firstVariable, "the first `seed` of each test") }
