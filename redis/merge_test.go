@@ -347,6 +347,8 @@ func TestRisksOfMergingEndWithTheirRemedy(t *testing.T) {
 		{"stamps,user:id", "fastify,hapi", ""},
 		{"stamps,user:id=sess:*", "fastify,hapi", lacksUser},
 		{"stamps", "fastify=sess:,express", "user:PATH=PREFIX_OF_THIS_SITE_ALONE*"},
+		{"stamps", "laravel,phpredis=shop_", "user:PATH=PREFIX_OF_THIS_SITE_ALONE*"},
+		{"stamps,user:id=app:admin:*", "phpredis=app:,fastify=app:admin:", "user:PATH=PREFIX_OF_THIS_SITE_ALONE*"},
 		{"stamps", "fastify=shop[12]:", "user:PATH=shop[12]:*"},
 		{"stamps,user:id=shop[12]:*", "fastify=shop[12]:", ""},
 	} {

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/sessnode/sessnode/internal/warning"
 )
@@ -24,15 +23,16 @@ func (r *Set) MergeRisks() (all []warning.Warning) {
 	return slices.Compact(all)
 }
 
-// advisedPatternFor returns the pattern of a user rule for a library's keys. It returns a placeholder if the library's prefix would also
+// advisedPatternFor returns the pattern of a user rule for a library's keys. It returns a placeholder if the library's prefix may also
 // match the keys of another library, because the rule would hide their users.
 func (r *Set) advisedPatternFor(keys *libraryKeys) string {
-	for i, other := range r.Uses {
-		if i != keys.useIndex && other.User != "" && strings.HasPrefix(other.Prefix, keys.use.Prefix) {
+	pattern := keys.use.Prefix + "*"
+	for _, other := range r.libraryKeys {
+		if other.useIndex != keys.useIndex && mayOverlap(other.pattern, other.glob, pattern) {
 			return "PREFIX_OF_THIS_SITE_ALONE*"
 		}
 	}
-	return keys.use.Prefix + "*"
+	return pattern
 }
 
 // isSuperseded reports whether another rule says which entries to merge in a library's keys under merge=PATTERN.
