@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
-	"github.com/sessnode/sessnode/internal/warning"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
@@ -27,9 +26,6 @@ func (s *Space) countUser(ctx context.Context, st *Step, n Name, v *datatype.Val
 	rule := set.UserRuleOf(n.Key)
 	if len(rule.LoadedUser(v)) == 0 {
 		return
-	}
-	if !rules.OwnerBefore(v).IsNamed {
-		s.advisor.Advise("unindexed", func() warning.Warning { return warning.SessionsNotIndexed.With(n.App) })
 	}
 	count := &Step{By: st.By, Access: datatype.Writes, giveUpAt: time.Now().Add(countingTimeout), Apply: func(v *datatype.Value) {
 		if user := rule.LoadedUser(v); len(user) > 0 && hasShownNoUser(v.Stored) {

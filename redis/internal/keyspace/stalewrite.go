@@ -56,6 +56,7 @@ func (s *Space) useOf(by *Caller, f *Found, v *datatype.Value) keyUse {
 func (s *Space) noteRead(ctx context.Context, rule *rules.Rule, st *Step, f *Found, v *datatype.Value) error {
 	s.noteLookup(st, v.Existed)
 	s.noteStoredUser(f.Name, v)
+	s.advisor.NoteUnindexed(f.Name.App, f.Name.Key, v)
 	s.countUser(ctx, st, f.Name, v)
 	if st.Access&datatype.Looks == 0 {
 		return nil
