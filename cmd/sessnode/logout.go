@@ -90,7 +90,7 @@ func logOut(ctx context.Context, std *display.Streams, finder *lookup.Finder, us
 	if !quick {
 		err = cmp.Or(err, finder.EndUnindexed(ctx, user, block, &result))
 	}
-	r := logoutReport{User: user, Applications: result.Ended, Unindexed: result.Unindexed, lacksRules: result.LacksRules}
+	r := logoutReport{User: user, Applications: result.Ended, Unindexed: result.Unindexed, Userless: result.Userless, lacksRules: result.LacksRules}
 	for _, count := range result.Ended {
 		r.Sessions += count
 	}
@@ -118,6 +118,8 @@ type logoutReport struct {
 	WithoutUsers []string `json:"applications_without_users,omitempty"`
 	// WithoutUserRule has, by application, the named libraries on which a block has no effect unless they send SESSION.LOGIN.
 	WithoutUserRule map[string][]string `json:"libraries_without_user_rule,omitempty"`
+	// Userless has, by application, those of several libraries that have sessions left, but none with a user.
+	Userless map[string][]string `json:"libraries_without_users,omitempty"`
 	// Unindexed counts, by application, the sessions of other users that are older than their user rule.
 	Unindexed map[string]int `json:"unindexed,omitempty"`
 
@@ -133,6 +135,15 @@ func (r logoutReport) warn(w io.Writer) {
 		for _, library := range r.WithoutUserRule[app] {
 			fmt.Fprintf(w, "WARNING: no rule says where library %s has its user, so the logout and the block have no effect on its sessions in "+
 				"application %s, unless that sends SESSION.LOGIN: add a user: rule, and repeat the command\n", display.Escape(library), display.Quote(app))
+		}
+	}
+	for _, app := range slices.Sorted(maps.Keys(r.Userless)) {
+		for _, library := range r.Userless[app] {
+			if slices.Contains(r.WithoutUsers, app) || slices.Contains(r.WithoutUserRule[app], library) {
+				continue
+			}
+			fmt.Fprintf(w, "WARNING: no remaining session of library %s in application %s has a user. If anybody is logged in there, the command "+
+				"has no effect there: add or correct its user: rule, and repeat the command\n", display.Escape(library), display.Quote(app))
 		}
 	}
 	for _, app := range slices.Sorted(maps.Keys(r.Unindexed)) {
@@ -171,13 +182,13 @@ func printLogout(w io.Writer, r logoutReport) error {
 	var withUsers []string
 	for _, app := range slices.Sorted(maps.Keys(r.Applications)) {
 		fmt.Fprintf(&text, "ended %s of %s in %s\n", sessionCount(r.Applications[app]), display.QuoteUser(r.User), display.Quote(app))
-		if !slices.Contains(r.WithoutUsers, app) && len(r.WithoutUserRule[app]) == 0 {
+		if !slices.Contains(r.WithoutUsers, app) && len(r.WithoutUserRule[app])+len(r.Userless[app]) == 0 {
 			withUsers = append(withUsers, display.Quote(app))
 		}
 	}
 	switch {
 	case r.Blocked == "":
-	case len(r.WithoutUsers) == 0 && len(r.WithoutUserRule) == 0:
+	case len(r.WithoutUsers)+len(r.WithoutUserRule)+len(r.Userless) == 0:
 		fmt.Fprintf(&text, "new sessions are refused for %s\n", r.Blocked)
 	case len(withUsers) > 0:
 		fmt.Fprintf(&text, "new sessions are refused for %s in %s\n", r.Blocked, strings.Join(withUsers, ", "))

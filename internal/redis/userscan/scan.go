@@ -14,4 +14,6 @@ type Result struct {
 	Unindexed int      // Unindexed counts those that the index did not have under that user, apart from those in IDs.
 	IDs       []string // IDs has the sessions of Options.User.
 	Partial   bool     // Partial means that a member is unreachable, and may hold other sessions.
+	// Userless names the libraries that have sessions, but none with a user. It is empty unless the rules name several libraries.
+	Userless []string
 }

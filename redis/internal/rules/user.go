@@ -82,6 +82,17 @@ func (r Set) LibrariesWithoutUserRule() (names []string) {
 	return names
 }
 
+// LibraryWithLogins returns the named library of which a key is a session, or "". It also returns "" under user:none.
+func (r Set) LibraryWithLogins(key string) string {
+	i := slices.IndexFunc(r.libraryKeys, func(keys *libraryKeys) bool { return keys.glob.Matches(key) })
+	user := r.UserRuleOf(key)
+	lacksLogins := user != nil && user.Path == noUserPath
+	if i < 0 || lacksLogins || !r.Of(key).Protects() {
+		return ""
+	}
+	return r.libraryKeys[i].use.String()
+}
+
 // getUserFrom reports whether a rule says where some of the keys have their user, as far as the texts of the patterns show that.
 func (keys *libraryKeys) getUserFrom(rule *PathRule) bool {
 	isUnderPrefix := strings.HasPrefix(rule.Pattern, keys.use.Prefix) || keys.prefixed.Matches(rule.Pattern)

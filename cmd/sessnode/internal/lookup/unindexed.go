@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
@@ -37,6 +38,9 @@ func (f *Finder) endUnindexedIn(ctx context.Context, app string, logout userLogo
 		done.Partial = done.Partial || found.Partial
 		if found.Unindexed > 0 {
 			done.Unindexed[app] = found.Unindexed
+		}
+		if len(found.Userless) > 0 {
+			done.Userless[app] = slices.Compact(slices.Sorted(slices.Values(append(done.Userless[app], found.Userless...))))
 		}
 		// This asks the index again, because a request may have put a session there and moved it to a slot that the scan had passed.
 		logout.unindexed = found.IDs
