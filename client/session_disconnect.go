@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/internal/sleep"
 )
 
 // outlastVisitor returns a context that ends with ctx, unless the request itself was cancelled, as it is when the visitor disconnects. So
@@ -24,6 +25,21 @@ func (s *Session) outlastVisitor(ctx context.Context) (_ context.Context, releas
 		stopWatching()
 		cancel()
 		stopTimer()
+	}
+}
+
+// outlastVisitorBriefly is outlastVisitor for a wait that has no other limit. It ends ManagerConfig.Timeout after the disconnect.
+func (s *Session) outlastVisitorBriefly(ctx context.Context) (_ context.Context, release func()) {
+	lasting, releaseLasting := s.outlastVisitor(ctx)
+	brief, cancel := context.WithCancel(lasting)
+	stopWatching := context.AfterFunc(ctx, func() {
+		sleep.For(brief, s.manager.timeout)
+		cancel()
+	})
+	return brief, func() {
+		stopWatching()
+		cancel()
+		releaseLasting()
 	}
 }
 

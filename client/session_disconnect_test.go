@@ -64,6 +64,10 @@ var waysToLogOut = map[string]sessionAction{
 		_, err := s.Lock(ctx, client.LockOptions{Wait: time.Second})
 		return errors.Join(err, s.Destroy())
 	},
+	"Lock without Wait": func(ctx context.Context, _ *client.Manager, s *client.Session) error {
+		_, err := s.Lock(ctx, client.LockOptions{})
+		return errors.Join(err, s.Destroy())
+	},
 	"LogOut": func(ctx context.Context, m *client.Manager, _ *client.Session) error {
 		_, err := m.LogOut(ctx, client.Logout{User: "ann"})
 		return err
@@ -99,6 +103,25 @@ func TestDisconnectLosesNoChangeAndNoLogout(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestDisconnectLimitsAnEndlessWaitForALock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		request := asAnn(t)
+		lock := func(ctx context.Context, _ *client.Manager, s *client.Session) error {
+			_, err := s.Lock(ctx, client.LockOptions{})
+			return err
+		}
+		must(t, request(t.Context(), func(ctx context.Context, m *client.Manager, s *client.Session) error {
+			must(t, lock(ctx, m, s))
+			began := time.Now()
+			err := request(cancelledAfter(t.Context(), time.Minute), lock)
+			if waited := time.Since(began); err == nil || waited < time.Minute || waited > time.Minute+10*time.Second {
+				t.Errorf("got %v after %v, want an error soon after the disconnect", err, waited)
+			}
+			return nil
+		}))
+	})
 }
 
 func TestDeadlinesAndTheHandlersCancellationStillApply(t *testing.T) {

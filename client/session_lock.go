@@ -14,7 +14,7 @@ import (
 //
 // The lock is renewed while the handler runs, and released after the response is committed. To release it earlier, call
 // [Session.Commit] and then [Lock.Release]. Calling Lock again returns the same lock, even if it was lost, unless it was released.
-// Only one goroutine per request may call Lock. A visitor who disconnects ends the wait only if o.Wait sets no limit.
+// Only one goroutine per request may call Lock. If o.Wait sets no limit, the wait ends ManagerConfig.Timeout after the visitor has disconnected.
 //
 // Values that Get returned earlier are no longer tracked; see [Tracking]. Requests that do not lock are not excluded; their changes
 // are merged by attribute.
@@ -31,11 +31,12 @@ func (s *Session) Lock(ctx context.Context, o LockOptions) (*Lock, error) {
 	if err := s.ensureLoaded(); err != nil {
 		return nil, err
 	}
-	if o.Wait != 0 {
-		lasting, release := s.outlastVisitor(ctx)
-		defer release()
-		ctx = lasting
+	outlast := s.outlastVisitor
+	if o.Wait == 0 {
+		outlast = s.outlastVisitorBriefly
 	}
+	ctx, release := outlast(ctx)
+	defer release()
 	if err := s.keepChanges(ctx); err != nil {
 		return nil, err
 	}
