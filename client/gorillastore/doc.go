@@ -5,8 +5,13 @@
 //
 //	func handler(w http.ResponseWriter, r *http.Request) {
 //		session, err := store.Get(r, "cart")
-//		session.Values["items"] = 3
-//		err = session.Save(r, w)
+//		if err == nil {
+//			session.Values["items"] = 3
+//			err = session.Save(r, w)
+//		}
+//		if err != nil {
+//			http.Error(w, "Please try again.", http.StatusInternalServerError)
+//		}
 //	}
 //
 // The cookie holds only the session's random id, so there is no signing key. The store never adopts an id that a browser made up, or

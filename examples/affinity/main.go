@@ -19,6 +19,7 @@ import (
 	"os"
 	"os/signal"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/sessnode/sessnode/client"
@@ -34,7 +35,7 @@ func main() {
 	bind := flag.String("node", "127.0.0.1:7946", "the node's address, UDP and TCP")
 	join := flag.String("join", "127.0.0.1:7946,127.0.0.1:7947,127.0.0.1:7948", "comma-separated `addresses` of the nodes that bootstrap the cluster")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if err := run(ctx, *listen, node.Config{Name: *name, Listen: *bind, TCP: true, Join: strings.Split(*join, ",")}); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -45,6 +46,12 @@ func main() {
 
 // run serves until ctx is done and the node has handed over its sessions.
 func run(ctx context.Context, listen string, conf node.Config) error {
+	server := &http.Server{Addr: listen}
+	conf.BeforeLeave = func() { // The node has handed its sessions over, but still answers the requests that are running.
+		ending, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		defer cancel()
+		_ = server.Shutdown(ending) // Requests that take longer are cut off.
+	}
 	n, err := node.New(conf)
 	if err != nil {
 		return err
@@ -53,15 +60,13 @@ func run(ctx context.Context, listen string, conf node.Config) error {
 	if err != nil {
 		return errors.Join(err, n.Close())
 	}
+	server.Handler = app
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	left := make(chan error, 1)
-	server := &http.Server{Addr: listen, Handler: app}
 	go func() {
-		left <- n.Run(ctx) // node and server keep serving during the hand-over
-		ending, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		defer cancel()
-		_ = server.Shutdown(ending) // requests that take longer are cut off
+		left <- n.Run(ctx)
+		_ = server.Close() // It is still open only if the node has failed, or requests took too long.
 	}()
 	if err = server.ListenAndServe(); err == http.ErrServerClosed {
 		err = nil
@@ -82,8 +87,8 @@ func newApp(n *node.Node) (http.Handler, error) {
 	pages.HandleFunc("POST /logout", logout)
 	all := http.NewServeMux()
 	all.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		if ready, reason := n.Ready(); !ready {
-			http.Error(w, reason, http.StatusServiceUnavailable)
+		if ready, _ := n.Ready(); !ready { // The reason may name other machines, so visitors must not see it.
+			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})
 	all.Handle("/", sessions.Wrap(pages))
