@@ -14,7 +14,7 @@ import (
 	"github.com/sessnode/sessnode/client/clienttest"
 )
 
-// A token keeps the provider's whole answer in a field that no codec can store. The remedies of the error and of the guide both work.
+// A token keeps the provider's whole answer in a field that no codec can store. The remedy that the error and the guide name works.
 func TestOAuth2Token(t *testing.T) {
 	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -26,20 +26,15 @@ func TestOAuth2Token(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	copies := map[string]*oauth2.Token{
-		"error": {AccessToken: token.AccessToken, RefreshToken: token.RefreshToken, Expiry: token.Expiry},
-		"guide": token.WithExtra(nil),
-	}
+	copied := &oauth2.Token{AccessToken: token.AccessToken, TokenType: token.TokenType, RefreshToken: token.RefreshToken, Expiry: token.Expiry}
 	handler := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		s := client.FromContext(r.Context())
 		err := client.Set(s, "token", token)
 		if !errors.Is(err, client.ErrUnencodable) || !strings.Contains(err.Error(), "store a copy with only the exported fields") {
 			t.Errorf("Set = %v, want an error with a remedy", err)
 		}
-		for name, copied := range copies {
-			if err := client.Set(s, name, copied); err != nil {
-				t.Error(err)
-			}
+		if err := client.Set(s, "token", copied); err != nil {
+			t.Error(err)
 		}
 	})
 	for _, codec := range []client.Codec{client.JSON{}, client.Gob{}} {
@@ -48,11 +43,9 @@ func TestOAuth2Token(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, s := clienttest.ServeLoggedIn(t, sessions, "ann", handler, httptest.NewRequest(http.MethodGet, "/", nil))
-		for name := range copies {
-			got, err := client.Get[oauth2.Token](s, name)
-			if err != nil || !got.Valid() || got.RefreshToken != "r" || !got.Expiry.Equal(token.Expiry) {
-				t.Errorf("%T, as the %s says: got %+v and %v", codec, name, got, err)
-			}
+		got, err := client.Get[oauth2.Token](s, "token")
+		if err != nil || !got.Valid() || got.RefreshToken != "r" || !got.Expiry.Equal(token.Expiry) {
+			t.Errorf("%T: got %+v and %v", codec, got, err)
 		}
 	}
 }
