@@ -13,7 +13,7 @@ import (
 // awaited holds the causes of that mark. Each outlasts the members' return, because they must first offer their sessions.
 type awaited struct {
 	members lingering // members holds while such members exist.
-	// logins holds while they may be the side on which visitors log in. That is so while this node serves as a minority. It is also so if
+	// logins holds while they may be the side on which visitors log in. That is so while this node is in a minority. It is also so if
 	// the clients fell silent with those members, until Config.MinorityWait after the first has returned.
 	logins lingering
 
@@ -45,7 +45,7 @@ func (c *Core) tickAwaited(now replica.Instant) {
 	wasDeserted := silent > 0 && usedAt-a.silentSince >= othersWait && now.Mono-usedAt < c.cfg.MinorityWait
 	until := now.Mono + 2*c.cfg.LostAfter
 	a.members.set(silent > 0, until)
-	a.logins.set((reached < silent || wasDeserted) && !c.SitsOut(now), until)
+	a.logins.set(reached < silent || wasDeserted, until)
 }
 
 // awaitsSessions returns replica.Result.Awaited for a session that a slot lacks.

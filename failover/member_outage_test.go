@@ -62,3 +62,19 @@ func TestMissIsAwaitedUntilTheReplicasAreGivenUp(t *testing.T) {
 		}
 	}
 }
+
+// The replicas of a slot hold no election after an outage, but serve as soon as they meet. Another side may have taken logins meanwhile.
+func TestMissIsAwaitedWhileAMinoritySitsOut(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 8, backups: 1, detectsSplits: true, minorityWait: minorityWait})
+	r.partition([]string{r.primary.name, r.backups[0].name}, cutDrop)
+	r.run(10 * time.Second)
+	unknown := r.id + "x"
+	for replica.SlotOf(unknown, r.cfg.slots) != r.slot {
+		unknown += "x"
+	}
+	got := r.send(r.primary, read(unknown))
+	r.run(10 * time.Millisecond)
+	if got.Status != replica.StatusNotFound || !got.Awaited {
+		t.Errorf("got %+v, want no session, and Awaited", got)
+	}
+}
