@@ -80,7 +80,9 @@ func TestEndUser(t *testing.T) {
 
 		f := c.finder("")
 		got, err := f.EndUser(t.Context(), "ann", 0)
-		want := Logout{Ended: map[string]int{"shop": 1, "blog": 1}, Apps: []string{"blog", "shop"}, Unindexed: map[string]int{}}
+		want := Logout{
+			Ended: map[string]int{"shop": 1, "blog": 1}, Apps: []string{"blog", "shop"}, Unindexed: map[string]int{}, Userless: map[string][]string{},
+		}
 		if diff := cmp.Diff(want, got); err != nil || diff != "" {
 			t.Errorf("%v; (-want +got):\n%s", err, diff)
 		}
