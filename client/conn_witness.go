@@ -36,14 +36,19 @@ func (l *layout) consider(from *peer, claim replica.Claim) bool {
 	}
 	mustWait := restartsEmpty(higher, lower) && l.hasWitness(lower, from)
 	if !mustWait {
-		l.claims[claim.Slot] = higher
+		l.follow(claim.Slot, higher)
 		return isHigher
 	}
-	if higher.Above(l.deferred[claim.Slot]) {
-		l.deferred[claim.Slot] = higher
-	}
-	l.claims[claim.Slot] = lower // The client goes back to it if it has heard the returning node first.
+	l.postpone(higher)
+	l.follow(claim.Slot, lower) // The client goes back to it if it has heard the returning node first.
 	return !isHigher
+}
+
+// postpone keeps the highest assignment of a slot for the next review. Called with mu held.
+func (l *layout) postpone(claim replica.Claim) {
+	if claim.Above(l.deferred[claim.Slot]) {
+		l.deferred[claim.Slot] = claim
+	}
 }
 
 // restartsEmpty reports whether the higher assignment has given up the sessions of the lower one. Under guard, which sets WholeSince, only
@@ -75,7 +80,7 @@ func (l *layout) review() (moved []uint32) {
 // reviewLocked is review with mu held. speaker is as for hasWitness.
 func (l *layout) reviewLocked(speaker *peer) (moved []uint32) {
 	for slot, claim := range l.deferred {
-		if claim.Above(l.claims[slot]) && l.consider(speaker, claim) {
+		if claim.Above(l.claims[slot]) && l.considerLayout(speaker, claim) {
 			moved = append(moved, slot)
 		}
 		if !claim.Above(l.claims[slot]) {
@@ -120,15 +125,17 @@ func (l *layout) doubts(from *peer, slot uint32, res *replica.Result) bool {
 
 // otherIsPrimary reports whether the slot's primary is another node than p, responds, and knows of its role. Called with mu held.
 func (l *layout) otherIsPrimary(p *peer, slot uint32) bool {
+	primary := l.confirmingPrimary(slot)
+	return primary != nil && primary.addr != p.addr
+}
+
+// confirmingPrimary returns the slot's primary if it responds and names itself, or nil. Called with mu held.
+func (l *layout) confirmingPrimary(slot uint32) *peer {
 	boot := l.claims[slot].Primary
-	addr := l.members[boot].Addr
-	if addr == p.addr {
-		return false
-	}
-	for other, s := range l.sources {
-		if other.addr == addr {
-			return s.primaries[slot] == boot && other.responds()
+	for p, s := range l.sources {
+		if p.addr == l.members[boot].Addr && s.primaries[slot] == boot && p.responds() {
+			return p
 		}
 	}
-	return false
+	return nil
 }

@@ -27,6 +27,11 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  * lists it as a member. As long as there is one, a claim that restarts the slot as empty is deferred, and a node whose layout names a
  * primary outside the slot's replicas is neither asked nor believed. A reply can overtake its node's layout, so "not found" counts only
  * from the primary while that responds. Without a witness the highest claim holds, and every reply counts.
+ *
+ * <p>A and B hold a slot, and each continues without the other in a partition. The client has written on the side of A, so it must not
+ * follow a higher claim of B before A has told B of those writes. So once a slot has dropped a replica, the client defers a claim whose
+ * primary is none of the remaining ones, while the known primary responds and names itself. If the second claim arrives within
+ * {@code WITNESS_WAIT} of the first, the client reaches both sides. It then follows the higher one, as every other such client does.
  */
 public final class Layout {
     /**
@@ -45,6 +50,8 @@ public final class Layout {
     private final Map<Connection, Source> sources = new HashMap<>();
     /** By slot, the highest claim that waits for the slot to lose its witnesses. */
     private final Map<Integer, Claim> deferred = new HashMap<>();
+    /** By slot, when its claim last dropped a replica. */
+    private final Map<Integer, Long> dividedAt = new HashMap<>();
     private Map<Long, String> members = Map.of();
     private long firstAt;
     private long lostAt;
@@ -85,7 +92,7 @@ public final class Layout {
     }
 
     /** Merges a node's layout, and reports whether it replaced a cluster whose nodes are all gone. */
-    boolean apply(Connection source, LayoutMessage message, long now) throws IOException {
+    boolean apply(Connection source, LayoutMessage message, Map<Long, Connection> byBoot, long now) throws IOException {
         boolean isFirst = slots() == 0;
         boolean isOther = !isFirst && (message.cluster() != cluster || message.slots() != slots());
         if (isOther && (!sources.isEmpty() || now - lostAt < ADOPT_AFTER)) {
@@ -99,32 +106,33 @@ public final class Layout {
         AtomicReferenceArray<Claim> all = isFirst || isOther || isRestarted ? new AtomicReferenceArray<>(message.slots()) : claims;
         if (all != claims) {
             deferred.clear();
+            dividedAt.clear();
         }
         if (isFirst) {
             firstAt = now;
         }
         sources.computeIfAbsent(source, key -> new Source(message.slots())).update(message);
-        message.claims().forEach(claim -> consider(all, claim));
+        message.claims().forEach(claim -> considerLayout(all, claim, byBoot, now));
         if (message.lifetimeNanos() > 0) {
             lifetimeMax = Duration.ofNanos(message.lifetimeNanos());
         }
         cluster = message.cluster();
         claims = all;
         mergeMembers();
-        review();
+        review(byBoot, now);
         return isOther || isRestarted;
     }
 
     /** Applies a claim from a reply, and reports whether the slot has moved. */
-    boolean learn(Claim claim) {
-        return consider(claims, claim);
+    boolean learn(Claim claim, long now) {
+        return consider(claims, claim, now);
     }
 
     /** Follows the deferred claims whose slots have lost their last witness. */
-    void review() {
+    void review(Map<Long, Connection> byBoot, long now) {
         for (Claim claim : List.copyOf(deferred.values())) {
             if (claim.outranks(claim(claim.slot()))) {
-                consider(claims, claim);
+                considerLayout(claims, claim, byBoot, now);
             }
         }
         deferred.values().removeIf(claim -> !claim.outranks(claim(claim.slot())));
@@ -151,8 +159,7 @@ public final class Layout {
         if (from == primary || claim(slot) == null) {
             return false;
         }
-        boolean primaryCanTell = primary != null && primary.isResponsive() && namedBy(primary, slot) == primary(slot);
-        return reply.status() == Status.NOT_FOUND && primaryCanTell || strays(from, primary, slot);
+        return reply.status() == Status.NOT_FOUND && confirms(primary, claim(slot)) || strays(from, primary, slot);
     }
 
     /** Drops what a connection has reported. */
@@ -172,8 +179,20 @@ public final class Layout {
                 && other.getValue().members.size() > side.size() && Collections.disjoint(other.getValue().members.keySet(), side.keySet()));
     }
 
+    /** Considers a claim in a node's layout, unless it is of the other side of a partition and must wait. */
+    private void considerLayout(AtomicReferenceArray<Claim> all, Claim claim, Map<Long, Connection> byBoot, long now) {
+        Long divided = dividedAt.get(claim.slot());
+        boolean hasChosenSide = divided != null && now - divided >= WITNESS_WAIT;
+        Claim known = hasChosenSide ? all.get(claim.slot()) : null;
+        if (claim.rivals(known) && confirms(byBoot.get(known.primary()), known)) {
+            postpone(claim);
+        } else {
+            consider(all, claim, now);
+        }
+    }
+
     /** Follows a reported claim, defers it or ignores it, and reports whether the slot has moved. */
-    private boolean consider(AtomicReferenceArray<Claim> all, Claim claim) {
+    private boolean consider(AtomicReferenceArray<Claim> all, Claim claim, long now) {
         if (claim.slot() >= all.length()) {
             return false;
         }
@@ -183,14 +202,30 @@ public final class Layout {
         Claim lower = isHigher ? known : claim;
         boolean mustWait = higher.restartsEmpty(lower) && hasWitness(lower);
         if (!mustWait) {
-            all.set(claim.slot(), higher);
+            follow(all, higher, now);
             return isHigher;
         }
-        if (higher.outranks(deferred.get(claim.slot()))) {
-            deferred.put(claim.slot(), higher);
-        }
-        all.set(claim.slot(), lower); // The client goes back to it if it has heard the returning node first.
+        postpone(higher);
+        follow(all, lower, now); // The client goes back to it if it has heard the returning node first.
         return !isHigher;
+    }
+
+    private void follow(AtomicReferenceArray<Claim> all, Claim claim, long now) {
+        Claim known = all.getAndSet(claim.slot(), claim);
+        if (claim.dropsReplicaOf(known)) {
+            dividedAt.put(claim.slot(), now);
+        }
+    }
+
+    private void postpone(Claim claim) {
+        if (claim.outranks(deferred.get(claim.slot()))) {
+            deferred.put(claim.slot(), claim);
+        }
+    }
+
+    /** Reports whether the primary of a claim responds and names itself. {@code primary} is the connection to it, or null. */
+    private boolean confirms(Connection primary, Claim claim) {
+        return primary != null && primary.isResponsive() && namedBy(primary, claim.slot()) == claim.primary();
     }
 
     private boolean hasWitness(Claim claim) {

@@ -144,7 +144,7 @@ final class Peers {
             }
         }
         peers.values().forEach(peer -> peer.tick(polledAt, now));
-        layout.review();
+        layout.review(byBoot, now);
         if (clock.elapsed() - timeAskedAt >= TIME_ASK_EVERY_MILLIS || clock.isInDoubt()) {
             askTime();
         }
@@ -185,14 +185,14 @@ final class Peers {
     }
 
     void replied(Connection from, Reply reply) {
-        if (reply.claim() != null && layout.learn(reply.claim())) {
+        if (reply.claim() != null && layout.learn(reply.claim(), now())) {
             changed = true;
         }
         replies.accept(from, reply);
     }
 
     void applyLayout(Connection from, LayoutMessage message) throws IOException {
-        if (layout.apply(from, message, now())) {
+        if (layout.apply(from, message, byBoot, now())) {
             Cluster.LOG.log(Level.WARNING, "sessnode: all nodes have restarted; sessions that were not on their disks are lost");
         }
         changed = true;

@@ -56,6 +56,19 @@ public final class Claim {
         return lower != null && rank.length > lower.rank.length && !isGuarded;
     }
 
+    /** Reports whether this claim lacks a replica of an earlier one, which may be null. */
+    public boolean dropsReplicaOf(Claim earlier) {
+        return earlier != null && (!holds(earlier.primary) || !Arrays.stream(earlier.backups).allMatch(this::holds));
+    }
+
+    /**
+     * Reports whether this claim outranks another, which may be null, with a primary that is none of its replicas. Under guard only one
+     * side serves, so that does not count.
+     */
+    public boolean rivals(Claim other) {
+        return other != null && outranks(other) && !other.holds(primary) && !isGuarded;
+    }
+
     static long[] readBoots(Reader in) {
         long[] boots = new long[in.count(SLOTS_MAX)];
         Arrays.setAll(boots, i -> in.u64());

@@ -177,7 +177,7 @@ class RetryTest {
     void aRefusalWaitsForASlowNodeButNotForASilentOne() throws Exception {
         CompletableFuture<Reply> slow = commit(1);
         Seen first = primary.take();
-        other.announce(1, 2, other, primary);
+        other.announceWithBackup(2, other, primary);
         other.reply(other.take(), Status.CHANGED, 0);
         rig.settle();
         rig.jump(1500);

@@ -66,6 +66,25 @@ class ReturningNodeTest {
     }
 
     @Test
+    void keepsToItsSideUntilItsPrimaryYields() {
+        evictTheBackup();
+        rig.run(300);
+        rig.settle();
+        returning.announce(1, 4, returning, primary);
+        rig.settle();
+        assertEquals(primaryBoot, followed());
+        primary.announce(1, 4, returning, primary);
+        Await.until("the other side is followed", () -> followed() != primaryBoot);
+    }
+
+    @Test
+    void followsTheHigherClaimIfItReachesBothSides() {
+        evictTheBackup();
+        returning.announce(1, 4, returning, primary);
+        Await.until("the other side is followed", () -> followed() != primaryBoot);
+    }
+
+    @Test
     void doesNotAskTheReturningNode() throws Exception {
         returning.announceEmptied(0, returning, primary);
         rig.settle();
@@ -110,6 +129,12 @@ class ReturningNodeTest {
                 assertEquals(Status.OK, call.join().status());
             }
         }
+    }
+
+    private void evictTheBackup() {
+        primary.announceWithBackup(2, primary, returning);
+        primary.announce(1, 3, primary, returning);
+        rig.settle();
     }
 
     private long followed() {

@@ -68,6 +68,12 @@ public final class ScriptedNode implements AutoCloseable {
         announce(cluster, claim(epoch), members);
     }
 
+    /** Like {@link #announce}, with a claim that has a backup. */
+    public void announceWithBackup(long epoch, ScriptedNode primary, ScriptedNode backup) {
+        Writer claim = new Writer().uvarint(0).uvarint(epoch).uvarint(0).uvarint(1).uvarint(1).uvarint(0).uvarint(1).uvarint(0);
+        announce(1, claim.toByteArray(), primary, backup);
+    }
+
     /** Like {@link #announce}, with a claim that restarts the slot as empty after epoch 1. {@code wholeSince} is not 0 under guard. */
     public void announceEmptied(long wholeSince, ScriptedNode... members) {
         Writer claim = new Writer().uvarint(0).uvarint(2).uvarint(0).uvarint(0).uvarint(1).uvarint(1).uvarint(1).uvarint(0);
@@ -81,7 +87,11 @@ public final class ScriptedNode implements AutoCloseable {
         for (ScriptedNode member : members) {
             out.bytes(new Writer().u64(member.listener.getLocalPort()).text("n").text(member.address()).text("").u8(0).toByteArray());
         }
-        out.uvarint(1).u64(members[0].listener.getLocalPort()).uvarint(1).bytes(claim);
+        out.uvarint(members.length);
+        for (ScriptedNode member : members) {
+            out.u64(member.listener.getLocalPort());
+        }
+        out.uvarint(1).bytes(claim);
         layout = out.endRecord(payload).toByteArray();
         if (subscribed != null) {
             subscribed.write(Chunk.DATA, 0, layout);
