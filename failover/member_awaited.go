@@ -48,9 +48,11 @@ func (c *Core) tickAwaited(now replica.Instant) {
 	a.logins.set(reached < silent || wasDeserted, until)
 }
 
-// awaitsSessions returns replica.Result.Awaited for a session that a slot lacks.
+// awaitsSessions returns replica.Result.Awaited for a session that a slot lacks. A node that was paused has seen nobody fall silent, but
+// any member that has not answered since may have served the slot.
 func (c *Core) awaitsSessions(now replica.Instant, claim replica.Claim) bool {
 	wasOpenedEmpty := len(claim.Emptied) > 0 && now.Wall-claim.EmptyAt < c.cfg.RecoverWait.Milliseconds()
 	mayLackIt := wasOpenedEmpty || c.awaited.logins.holds(now.Mono)
-	return c.cfg.MinorityWait > 0 && c.awaited.members.holds(now.Mono) && mayLackIt
+	awaitsSilent := c.awaited.members.holds(now.Mono) && mayLackIt
+	return c.cfg.MinorityWait > 0 && (awaitsSilent || c.doubts.refusing.holds(now.Mono))
 }

@@ -96,21 +96,23 @@ func (c *Core) isPartial(now replica.Instant, slot uint32) bool {
 // guard no other side serves.
 func (c *Core) markPartial(now replica.Instant, slot uint32, q request, fx *replica.Effects) {
 	isRead := q.Load != nil || q.List != nil
-	if !c.missing.any.holds(now.Mono) || !isRead || c.guardActive() {
+	last := len(fx.Done) - 1
+	if !isRead || c.guardActive() || last < 0 || fx.Done[last].Token != q.token {
 		return
 	}
-	if last := len(fx.Done) - 1; last >= 0 && fx.Done[last].Token == q.token {
-		res := &fx.Done[last].Result
-		res.Partial = c.isPartial(now, slot)
-		res.Emptied = c.missing.serving.holds(now.Mono) && len(c.slots[slot].claim.Emptied) > 0
-		res.Awaited = res.Status == replica.StatusNotFound && c.awaitsSessions(now, c.slots[slot].claim)
-		isEmptied := len(c.slots[slot].claim.Emptied) > 0
-		for _, more := range res.Slots {
-			res.Partial = res.Partial || c.isPartial(now, more)
-			isEmptied = isEmptied || len(c.slots[more].claim.Emptied) > 0
-		}
-		res.Majority = res.Partial && !isEmptied && !c.missing.minority.holds(now.Mono)
+	res := &fx.Done[last].Result
+	res.Awaited = res.Status == replica.StatusNotFound && c.awaitsSessions(now, c.slots[slot].claim)
+	if !res.Awaited && !c.missing.any.holds(now.Mono) {
+		return
 	}
+	isEmptied := len(c.slots[slot].claim.Emptied) > 0
+	res.Partial = res.Awaited || c.isPartial(now, slot)
+	res.Emptied = c.missing.serving.holds(now.Mono) && isEmptied
+	for _, more := range res.Slots {
+		res.Partial = res.Partial || c.isPartial(now, more)
+		isEmptied = isEmptied || len(c.slots[more].claim.Emptied) > 0
+	}
+	res.Majority = res.Partial && !isEmptied && !c.missing.minority.holds(now.Mono)
 }
 
 // noteOffering keeps tombstones while a slot's old copy is being merged, which may take long on a busy node.

@@ -68,13 +68,32 @@ func TestMissIsAwaitedWhileAMinoritySitsOut(t *testing.T) {
 	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 8, backups: 1, detectsSplits: true, minorityWait: minorityWait})
 	r.partition([]string{r.primary.name, r.backups[0].name}, cutDrop)
 	r.run(10 * time.Second)
+	r.wantAwaitedMiss()
+}
+
+// Both replicas of a slot resume after a pause, and meet each other before they meet the members that have opened that slot empty.
+func TestMissIsAwaitedAfterAPause(t *testing.T) {
+	const pause = 10 * time.Second
+	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 8, backups: 1, minorityWait: minorityWait})
+	replicas := []string{r.primary.name, r.backups[0].name}
+	for _, name := range replicas {
+		r.pause(name, pause, false)
+	}
+	r.partition(replicas, cutDrop)
+	r.run(pause)
+	r.await("the primary serves", time.Second, func() bool { return r.primary.core.Serves(r.primary.instant(r.now), r.slot) })
+	r.wantAwaitedMiss()
+}
+
+// wantAwaitedMiss asks the first primary for a session that it has never had.
+func (r *trial) wantAwaitedMiss() {
 	unknown := r.id + "x"
 	for replica.SlotOf(unknown, r.cfg.slots) != r.slot {
 		unknown += "x"
 	}
 	got := r.send(r.primary, read(unknown))
 	r.run(10 * time.Millisecond)
-	if got.Status != replica.StatusNotFound || !got.Awaited {
-		t.Errorf("got %+v, want no session, and Awaited", got)
+	if got.Status != replica.StatusNotFound || !got.Awaited || !got.Partial {
+		r.fail("got %+v, want no session, with Awaited and Partial", got)
 	}
 }
