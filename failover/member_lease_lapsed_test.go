@@ -106,3 +106,18 @@ func TestLapsedPrimaryWaitsForAllBackups(t *testing.T) {
 		t.Errorf("the primary has acknowledged the commit without a lease: %+v", got)
 	}
 }
+
+// The backup does not hear its primary, whose lease from the other backup outlasts that member's leave.
+func TestPromotionWaitsForTheLeaseOfAMemberThatHasLeft(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 8, backups: 2, detectsSplits: true})
+	successor, leaver := r.backups[0], r.backups[1]
+	isPromoted := func() bool { return successor.core.Claim(r.slot).Primary == successor.self.Boot }
+	r.pause(r.primary.name, 3*time.Second, false)
+	r.run(280 * time.Millisecond)
+	r.leave(leaver.name)
+	r.run(300 * time.Millisecond)
+	if isPromoted() {
+		t.Fatal("the backup has taken over while the primary may hold a lease")
+	}
+	r.await("the backup takes over", time.Second, isPromoted)
+}

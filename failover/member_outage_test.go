@@ -71,10 +71,10 @@ func TestMissIsAwaitedWhileAMinoritySitsOut(t *testing.T) {
 	r.wantAwaitedMiss()
 }
 
-// Both replicas of a slot resume after a pause, and meet each other before they meet the members that have opened that slot empty.
+// Both replicas of a slot resume after a pause, and meet each other before they meet the member that may have served that slot.
 func TestMissIsAwaitedAfterAPause(t *testing.T) {
 	const pause = 10 * time.Second
-	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 8, backups: 1, minorityWait: minorityWait})
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 8, backups: 1, minorityWait: minorityWait})
 	replicas := []string{r.primary.name, r.backups[0].name}
 	for _, name := range replicas {
 		r.pause(name, pause, false)
@@ -82,7 +82,10 @@ func TestMissIsAwaitedAfterAPause(t *testing.T) {
 	r.partition(replicas, cutDrop)
 	r.run(pause)
 	r.await("the primary serves", time.Second, func() bool { return r.primary.core.Serves(r.primary.instant(r.now), r.slot) })
-	r.wantAwaitedMiss()
+	for _, after := range []time.Duration{0, time.Second, 10 * time.Second} {
+		r.run(after)
+		r.wantAwaitedMiss()
+	}
 }
 
 // wantAwaitedMiss asks the first primary for a session that it has never had.
