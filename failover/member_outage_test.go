@@ -100,3 +100,17 @@ func (r *trial) wantAwaitedMiss() {
 		r.fail("got %+v, want no session, with Awaited and Partial", got)
 	}
 }
+
+// A backup that has sat out an outage has not taken over yet, so a member without a copy takes the slot for lost.
+func TestBackupPromisesNothingToACandidateWithoutACopy(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 8, backups: 1})
+	backup := r.backups[0]
+	ask := &replica.Ask{Round: 7, Slots: []replica.AskedSlot{{Slot: r.slot, Known: backup.core.Claim(r.slot)}}}
+	var fx replica.Effects
+	backup.core.Receive(backup.instant(r.now), r.primary.self.Boot, &replica.Leaving{}, &fx)
+	backup.core.Receive(backup.instant(r.now), r.others[0].self.Boot, ask, &fx)
+	answer, ok := fx.Send[len(fx.Send)-1].Msg.(*replica.Answer)
+	if !ok || answer.Slots[0].Verdict != replica.Busy {
+		t.Errorf("got %+v, want the answer busy", answer)
+	}
+}
