@@ -38,7 +38,7 @@ func (s *Slot) completeEntries(fx *Effects) {
 		isDurable := copies-1 >= min(item.backupsNeeded, s.backupCount()) &&
 			item.isFirstPending() &&
 			(!item.waitsForStores || s.isStored(item.entry.Seq) || s.areStoresOverdue(item)) &&
-			!s.awaitsFollower(item.entry.Seq)
+			!s.awaitsLearner(item.entry.Seq)
 		if !isDurable {
 			continue
 		}

@@ -30,7 +30,7 @@ func (s *Slot) backupMayAnswer(item *logEntry) bool {
 	hasOneAsker := item.replyTo.ID != 0 && len(item.waiters) == 1
 	needsOnlyBackup := item.backupsNeeded == 1 && s.backupCount() == 1
 	needsDisk := item.entry.Disc || item.waitsForStores
-	return hasOneAsker && needsOnlyBackup && !needsDisk && !s.catchesUp()
+	return hasOneAsker && needsOnlyBackup && !needsDisk && !s.awaitsLearner(item.entry.Seq)
 }
 
 // MayBeAnswered reports whether a request must wait for the backup's acknowledgement, because it reads what a pending commit

@@ -19,7 +19,6 @@ type primaryState struct {
 	longTombsAt      int64         // longTombsAt is the Unix time in milliseconds up to which long tombstones for unknown ids are used up.
 	surrendered      bool          // surrendered means that the node is handing the slot over, and does not serve it.
 	withheld         bool          // withheld is set between Withhold and Release.
-	needsAll         bool          // needsAll is set by CatchUp.
 
 	renewalPauses renewalPauses
 
