@@ -120,3 +120,30 @@ func TestEvictedBackupKeepsTheSecondCopy(t *testing.T) {
 		t.Errorf("got %q and the events %v, want the session, reported as outdated", got, r.stats.events)
 	}
 }
+
+// The first chunk of a transfer to the evicted backup is delayed until its sender has failed.
+func TestEvictedBackupKeepsItsCopyFromALateChunk(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1, multipleDeaths: true})
+	backup, third := r.backups[0], r.others[0]
+	r.fate = func(from, to *simNode, m replica.Message) fate {
+		chunk, isChunk := m.(*replica.Snapshot)
+		isCut := !r.hasEvicted() && from == backup && to == r.primary
+		switch {
+		case isCut, isChunk && to == third:
+			return drop
+		case isChunk && chunk.Slot == r.slot:
+			chunk.Parts, chunk.Last = nil, false // The slot stands for one that needs several chunks.
+			return keep
+		}
+		return pass
+	}
+	r.await("the eviction", 3*time.Second, r.hasEvicted)
+	r.await("a transfer to the evicted backup", 20*time.Second, func() bool { return len(r.kept) > 0 })
+	r.run(100 * time.Millisecond)
+	r.kill(r.primary.name, 100*time.Millisecond)
+	r.run(700 * time.Millisecond)
+	r.fate = nil
+	r.release()
+	r.run(10 * time.Second)
+	r.wantValue(r.id, "v", "old")
+}
