@@ -1,6 +1,9 @@
 package replica
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // An offer breaks off after its request ids, and before its sessions. The retry of a logout that ran on the other side must then take effect
 // here, and not be answered from memory.
@@ -21,4 +24,20 @@ func TestRetryAfterABrokenOfferTakesEffect(t *testing.T) {
 	s.primary().Part(func(Boot) bool { return true })
 	s.must(logout)
 	s.wantStatus(s.read(&Load{Key: key("s")}), StatusDestroyed)
+}
+
+// A session reaches its deadline before the sides merge. The retry of its last write is answered from memory, so the slot must hold that write.
+func TestOverdueSessionIsMergedIfItsWriteMayBeRetried(t *testing.T) {
+	brief := create("s", "v", "old")
+	brief.Lifetime = 3 * time.Second
+	s := newSplit(t, nil, brief)
+	write := s.withRequestID(1, set("s", "v", "new"))
+	var first Result
+	s.onLoser(func() { first = s.must(write) })
+	s.advance(brief.Lifetime)
+	s.healAndMerge()
+	again, held := s.must(write), s.primary().table.Peek(key("s")).View()
+	if again.Stamp != first.Stamp || held.Stamp.Less(first.Stamp) {
+		t.Errorf("the retry got %v and the slot holds %v, want %v", again.Stamp, held.Stamp, first.Stamp)
+	}
 }
