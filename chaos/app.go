@@ -53,7 +53,11 @@ func (s *runState) runApp(ctx context.Context, o Options, network string) (*Resu
 	// Ctrl-C ends the faults, but the application is still needed for the last checks.
 	running, exited := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer exited(nil)
-	stop := background.Go(context.Background(), func(ctx context.Context) { exited(serveApp(ctx, o, crowd.Env)) })
+	var appErr error
+	stop := background.Go(context.Background(), func(ctx context.Context) {
+		appErr = serveApp(ctx, o, crowd.Env)
+		exited(appErr)
+	})
 	defer stop()
 	testing, cancel := context.WithCancel(running)
 	defer cancel()
@@ -70,7 +74,8 @@ func (s *runState) runApp(ctx context.Context, o Options, network string) (*Resu
 			return crowd.Finish(ctx, recorder, appPatience)
 		})
 	}
-	err = cmp.Or(context.Cause(running), child.Group{proxy}.Died(), err)
+	stop()
+	err = cmp.Or(appErr, child.Group{proxy}.Died(), err)
 	if len(s.skipped) > 0 && !isEarly {
 		err = errors.Join(err, errors.New("a fault was left out, so the run proves too little"))
 	}
@@ -106,7 +111,8 @@ func serveApp(ctx context.Context, o Options, env []string) error {
 	o.Say("starting the application, with its output in %s", log.Name())
 	if err := shell.Serve(ctx, o.App.Start, env, log); err != nil {
 		logged := child.Process{Name: appName, Dir: o.Dir}
-		return fmt.Errorf("-start must keep the application running in the foreground, but %w; the end of its output: %s", err, cmp.Or(logged.LogTail(), "none"))
+		return fmt.Errorf("-start must keep the application running in the foreground, but %w; if it has started a daemon, stop that yourself; "+
+			"the end of its output: %s", err, cmp.Or(logged.LogTail(), "none"))
 	}
 	return nil
 }

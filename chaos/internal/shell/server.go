@@ -41,11 +41,17 @@ func Serve(ctx context.Context, line string, env []string, log io.Writer) error 
 	cmd.Stdout = io.MultiWriter(log)
 	cmd.Stderr = cmd.Stdout
 	cmd.WaitDelay = stopLimit
+	// Wait can return long after the shell has exited, and ctx may be done by then. Cancel is called only while the shell runs.
+	wasStopped, stop := false, cmd.Cancel
+	cmd.Cancel = func() error {
+		wasStopped = true
+		return stop()
+	}
 	if err := startSession(cmd); err != nil {
 		return err
 	}
 	_ = waitGroup(cmd) // ProcessState has the reason, also after the exit code 0.
-	if ctx.Err() != nil {
+	if wasStopped {
 		return nil
 	}
 	return fmt.Errorf("it has exited (%v)", cmd.ProcessState)

@@ -58,6 +58,16 @@ func (l cancellingLog) Write(b []byte) (int, error) {
 	return l.Writer.Write(b)
 }
 
+// The child prints when its shell has been waited for, and keeps the output open for a moment longer.
+func TestServeReportsAnExitThatAChildOutlives(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	err := Serve(ctx, `(while kill -0 $$ 2>/dev/null; do sleep 0.05; done; sleep 0.5; echo orphan) & exit 7`, nil, cancellingLog{io.Discard, cancel})
+	if err == nil || err.Error() != "it has exited (exit status 7)" {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestServeLetsChildrenStopGracefully(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
