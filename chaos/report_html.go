@@ -161,6 +161,7 @@ var page = template.Must(template.New("report").Funcs(template.FuncMap{
 	"discarded": (*Result).discardedText,
 	"subject":   (*Result).subject,
 	"failures":  (*Result).failuresText,
+	"doubts":    (*Result).doubtfulCauses,
 	"failed":    failedText,
 	"exempt":    exemptText,
 	"effect":    func(f history.Fault) string { return effectOf(&f) },

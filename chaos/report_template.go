@@ -22,6 +22,7 @@ code, pre { font: 12px/1.4 ui-monospace, monospace } details { margin: .4em 0 } 
 <table><tr><th>Fault<th>Target<th>Logged out<th>Somebody else<th>Logouts undone<th>Failed requests<th>Longest gap</tr>
 {{range .Availability.Faults}}<tr><td>{{.Fault.Kind}}<td>{{target .Fault}}{{with .Visitors}}{{template "count" .LoggedOut}}{{template "count" .Mistaken}}{{template "count" .LogoutsUndone}}<td>{{failed .}}{{end}}<td>{{gap .Longest}}</tr>
 {{end}}</table>
+{{range doubts .Result}}<p class="note">{{.}}</p>{{end}}
 {{with failures .Result}}<p class="note">{{.}}</p>{{end}}{{end}}
 {{define "count"}}<td class="{{if .}}violated{{else}}ok{{end}}">{{.}}{{end}}
 <h2>Faults over throughput and latency</h2>

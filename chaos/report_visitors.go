@@ -16,10 +16,27 @@ func (r *Result) printVisitors(w io.Writer) {
 		fmt.Fprintf(w, "%s\t%s\t%.1f s\t%d\t%d\t%d\t%s\t%s\n", f.Fault.Kind, targetText(f.Fault), f.Fault.From.Seconds(),
 			v.LoggedOut, v.Mistaken, v.LogoutsUndone, failedText(v), gapText(f.Longest))
 	}
+	for _, note := range r.doubtfulCauses() {
+		fmt.Fprintln(w, note)
+	}
 	fmt.Fprintln(w, "\nCHECK\tVERDICT\tLOOKED AT\tVIOLATIONS")
 	for _, v := range r.Verdicts {
 		fmt.Fprintf(w, "%s\t%s\t%d\t%d\n", v.Check, v.Result, v.Looked, v.Found)
 	}
+}
+
+// doubtfulCauses has a sentence for each fault whose row counts wrong answers that an earlier fault may have caused.
+func (r *Result) doubtfulCauses() (notes []string) {
+	for _, f := range r.Availability.Faults {
+		if n := f.Visitors.MayBeEarlier; n > 0 {
+			notes = append(notes, fmt.Sprintf("An earlier fault may have caused %d of the wrong answers in the row of the %s at %.1f s.",
+				n, f.Fault.Kind, f.Fault.From.Seconds()))
+		}
+	}
+	if len(notes) > 0 {
+		notes = append(notes, "Those visitors had no answer between the faults. Leave more time between them, or raise -rate.")
+	}
+	return notes
 }
 
 func failedText(v *check.Visitors) string {

@@ -16,6 +16,8 @@ type Visitors struct {
 	Requests      int           `json:"requests"`
 	Failed        int           `json:"failed"`
 	FailedFor     time.Duration `json:"failed_for"` // FailedFor runs from the start of the first failed request to the end of the last.
+	// MayBeEarlier counts the wrong answers that an earlier fault may have caused, because their logins had no answer since its end.
+	MayBeEarlier int `json:"may_be_earlier,omitempty"`
 }
 
 // mishap is what is wrong with an answer to the question who is logged in.
@@ -33,24 +35,27 @@ type sighting struct {
 	*history.Operation
 	isAfterLogout bool
 	mishap        mishap
+	rightAt       time.Duration // rightAt is the end of the login's previous answered request.
 }
 
 // sightings returns the answers about each login, up to the first wrong one.
 func (j *Judge) sightings() (all []sighting) {
 	type login struct{ visitor, name string }
 	isEnded, isDone := make(map[login]bool), make(map[login]bool)
+	rightAt := make(map[login]time.Duration)
 	for i := range j.h.Operations {
 		o := &j.h.Operations[i]
 		l := login{o.Session, o.Attr}
-		switch {
-		case !o.Answered(), isDone[l]:
-		case o.Kind == history.Destroy:
-			isEnded[l] = true
-		case o.Kind == history.Read:
-			s := sighting{o, isEnded[l], mishapOf(o, isEnded[l])}
+		if !o.Answered() || isDone[l] {
+			continue
+		}
+		if o.Kind == history.Read {
+			s := sighting{o, isEnded[l], mishapOf(o, isEnded[l]), rightAt[l]}
 			isDone[l] = s.mishap != noMishap
 			all = append(all, s)
 		}
+		isEnded[l] = isEnded[l] || o.Kind == history.Destroy
+		rightAt[l] = o.Returned
 	}
 	return all
 }
@@ -107,12 +112,14 @@ func (j *Judge) application() []Verdict {
 
 // countVisitors fills in FaultGap.Visitors.
 func (j *Judge) countVisitors(faults []FaultGap) {
-	mishaps := make(map[*history.Operation]mishap)
+	sightings := make(map[*history.Operation]sighting)
 	for _, s := range j.sightings() {
-		mishaps[s.Operation] = s.mishap
+		sightings[s.Operation] = s
 	}
+	earlierEnd := time.Duration(0)
 	for i := range faults {
-		faults[i].Visitors = visitorsOf(j.requestsOf(faults, i), mishaps)
+		faults[i].Visitors = visitorsOf(j.requestsOf(faults, i), sightings, earlierEnd)
+		earlierEnd = max(earlierEnd, j.faultEnd(&faults[i].Fault))
 	}
 }
 
@@ -133,22 +140,26 @@ func (j *Judge) requestsOf(faults []FaultGap, i int) (requests []*history.Operat
 	return requests
 }
 
-// visitorsOf counts what happened to some requests, which are in the order of their start.
-func visitorsOf(requests []*history.Operation, mishaps map[*history.Operation]mishap) *Visitors {
+// visitorsOf counts what happened to some requests, which are in the order of their start. earlierEnd is when all earlier faults had ended.
+func visitorsOf(requests []*history.Operation, sightings map[*history.Operation]sighting, earlierEnd time.Duration) *Visitors {
 	v := &Visitors{Requests: len(requests)}
 	wasLoggedOut, wasMistaken := make(map[string]bool), make(map[string]bool)
 	firstFailure := time.Duration(never)
 	for _, o := range requests {
+		s := sightings[o]
+		if s.mishap != noMishap && s.rightAt < earlierEnd {
+			v.MayBeEarlier++
+		}
 		switch {
 		case !o.Answered():
 			v.Failed++
 			firstFailure = min(firstFailure, o.Invoked)
 			v.FailedFor = max(v.FailedFor, o.Returned-firstFailure)
-		case mishaps[o] == loggedOut:
+		case s.mishap == loggedOut:
 			wasLoggedOut[o.Session] = true
-		case mishaps[o] == mistaken:
+		case s.mishap == mistaken:
 			wasMistaken[o.Session] = true
-		case mishaps[o] == logoutUndone:
+		case s.mishap == logoutUndone:
 			v.LogoutsUndone++
 		}
 	}

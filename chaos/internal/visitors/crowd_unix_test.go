@@ -79,7 +79,7 @@ func TestWhatVisitorsNotice(t *testing.T) {
 		{"errors", `mv "$STORE" "$STORE.away"`, `mv "$STORE.away" "$STORE"`, check.Visitors{Failed: 6}, "ok ok ok"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			judge := play(t, test.fault, test.repair)
+			judge := play(t, test.repair, fault{test.fault, 2})
 			faults := judge.Availability().Faults
 			if got := *faults[0].Visitors; got != (check.Visitors{Requests: got.Requests}) {
 				t.Errorf("the earlier fault is blamed for %+v", got)
@@ -104,13 +104,27 @@ func TestWhatVisitorsNotice(t *testing.T) {
 }
 
 func TestAnApplicationThatNeverRecoversDoesNotPass(t *testing.T) {
-	if got := play(t, `rm -r "$STORE"`, ":").All()[0]; got.Result != check.Undecided {
+	if got := play(t, ":", fault{`rm -r "$STORE"`, 2}).All()[0]; got.Result != check.Undecided {
 		t.Errorf("got %v", &got)
 	}
 }
 
-// play records a harmless fault, in which one visitor logs out and in again, and then the given one.
-func play(t *testing.T, fault, repair string) *check.Judge {
+// Nobody comes by between the fault that loses the sessions and a harmless one.
+func TestLogoutsThatAreNoticedLateHaveNoSureCause(t *testing.T) {
+	faults := play(t, ":", fault{`rm "$STORE"/*`, 0}, fault{":", 2}).Availability().Faults
+	if got := *faults[2].Visitors; got.LoggedOut != 3 || got.MayBeEarlier != 3 {
+		t.Errorf("got %+v, want three logouts that an earlier fault may have caused", got)
+	}
+}
+
+// fault is a command line, after which each visitor takes some turns.
+type fault struct {
+	line  string
+	turns int
+}
+
+// play records a harmless fault, in which one visitor logs out and in again, and then the given ones.
+func play(t *testing.T, repair string, faults ...fault) *check.Judge {
 	t.Helper()
 	c, err := rehearse(t, Config{})
 	if err != nil {
@@ -119,18 +133,16 @@ func play(t *testing.T, fault, repair string) *check.Judge {
 	began := time.Now()
 	now := func() time.Duration { return time.Since(began) }
 	r := history.NewRecorder(history.Run{App: true, Copies: 2}, now, 0)
-	inject := func(line string, turns int) {
+	for _, f := range append([]fault{{":", briefTurns + 1}}, faults...) {
 		from := now()
-		mustRun(t, c, line)
-		for i := range turns * c.Count {
-			visit{c.visitors[i%c.Count], r, history.Visits}.takeTurn(t.Context())
-		}
+		mustRun(t, c, f.line)
 		if err := r.Fault(history.Fault{Kind: history.Pause, From: from, Until: now()}); err != nil {
 			t.Fatal(err)
 		}
+		for i := range f.turns * c.Count {
+			visit{c.visitors[i%c.Count], r, history.Visits}.takeTurn(t.Context())
+		}
 	}
-	inject(":", briefTurns+1)
-	inject(fault, 2)
 	mustRun(t, c, repair)
 	t.Log(c.Finish(t.Context(), r, 0))
 	judge, err := check.New(r.History(), check.Limits{})
