@@ -68,7 +68,7 @@ func (c *Core) adoptClaim(now replica.Instant, from replica.Boot, claim replica.
 		}
 	}
 	if !s.claim.Holds(claim.Primary) {
-		s.keepLearntCopy(fx)
+		s.keepWholeCopy(now, fx)
 	}
 	before := s.claim
 	promised := s.agreement.promise.candidate
@@ -85,8 +85,7 @@ func (c *Core) adoptClaim(now replica.Instant, from replica.Boot, claim replica.
 		s.dispute.mustYield = role == replica.Primary
 		s.data.Retire(claim, fx)
 		isEvicted := role == replica.Backup && claim.Primary == before.Primary && c.cfg.Backups > 0
-		hasThirdMember := len(c.alive) > 1 // Otherwise the next transfer would replace the copy at once.
-		if isEvicted && hasThirdMember && c.acceptsCopies() {
+		if isEvicted && c.acceptsCopies() {
 			s.data.KeepAfterMerge()
 		}
 		if s.data.Offers() {

@@ -121,29 +121,32 @@ func TestEvictedBackupKeepsTheSecondCopy(t *testing.T) {
 	}
 }
 
-// The first chunk of a transfer to the evicted backup is delayed until its sender has failed.
-func TestEvictedBackupKeepsItsCopyFromALateChunk(t *testing.T) {
-	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1, multipleDeaths: true})
-	backup, third := r.backups[0], r.others[0]
-	r.fate = func(from, to *simNode, m replica.Message) fate {
-		chunk, isChunk := m.(*replica.Snapshot)
-		isCut := !r.hasEvicted() && from == backup && to == r.primary
-		switch {
-		case isCut, isChunk && to == third:
-			return drop
-		case isChunk && chunk.Slot == r.slot:
-			chunk.Parts, chunk.Last = nil, false // The slot stands for one that needs several chunks.
-			return keep
+// The primary begins transfers to the evicted backup, completes none, and then fails. It may have given up or repeated a transfer before.
+func TestEvictedBackupKeepsItsCopyThroughATransfer(t *testing.T) {
+	for _, nodes := range []int{2, 3} {
+		for _, failsAfter := range []time.Duration{100 * time.Millisecond, 8 * time.Second, 20 * time.Second} {
+			r := newTrial(t, worldConfig{seed: 1, nodes: nodes, slots: 4, backups: 1, multipleDeaths: true, detectsSplits: true})
+			backup := r.backups[0]
+			r.fate = func(_, _ *simNode, m replica.Message) fate {
+				if r.isUpdate(m) {
+					return drop
+				}
+				if reply, ok := m.(*replica.SnapshotReply); ok && reply.Slot == r.slot {
+					return drop
+				}
+				if chunk, ok := m.(*replica.Snapshot); ok && chunk.Slot == r.slot {
+					chunk.Parts, chunk.Last = nil, false // The slot stands for one that needs several chunks.
+				}
+				return pass
+			}
+			r.set(r.primary, "old", replica.DurableAll)
+			r.await("the eviction", 5*time.Second, r.hasEvicted)
+			r.await("a transfer to the evicted backup", 20*time.Second, func() bool { return backup.core.Role(r.slot) == replica.Learner })
+			r.run(failsAfter)
+			r.kill(r.primary.name, 100*time.Millisecond)
+			r.fate = nil
+			r.run(10 * time.Second)
+			r.wantValue(r.id, "v", "old")
 		}
-		return pass
 	}
-	r.await("the eviction", 3*time.Second, r.hasEvicted)
-	r.await("a transfer to the evicted backup", 20*time.Second, func() bool { return len(r.kept) > 0 })
-	r.run(100 * time.Millisecond)
-	r.kill(r.primary.name, 100*time.Millisecond)
-	r.run(700 * time.Millisecond)
-	r.fate = nil
-	r.release()
-	r.run(10 * time.Second)
-	r.wantValue(r.id, "v", "old")
 }

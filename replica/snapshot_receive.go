@@ -22,12 +22,14 @@ func (i *inboundSnapshot) noteWhole(key Key) {
 }
 
 // Snapshot merges one chunk from the primary; claim is the highest claim known, under which it came. Only a node that
-// holds nothing of the slot, or a learner, accepts a first chunk. An earlier transfer of the same primary is refused.
+// has nothing to offer accepts a first chunk. An earlier transfer of the same primary is refused.
 func (s *Slot) Snapshot(now Instant, from Boot, claim Claim, m *Snapshot, fx *Effects) {
 	reply := &SnapshotReply{Slot: s.num, Transfer: m.Transfer, Chunk: m.Chunk}
-	if m.Chunk == 0 && (s.role == Absent || s.role == Learner) && m.Transfer > s.backup.inboundSnapshot.transfer {
+	mayBegin := s.role == Absent || s.role == Learner || s.IsMerged()
+	if m.Chunk == 0 && mayBegin && m.Transfer > s.backup.inboundSnapshot.transfer {
+		old := s.setAside(now)
 		s.Drop()
-		s.role = Learner
+		s.role, s.backup.fallback = Learner, old
 		s.claim, s.heldUnder = claim, claim
 		s.lineage, s.epoch = claim.Lineage, claim.Epoch
 		s.tail.reset(m.Seq)
@@ -45,6 +47,16 @@ func (s *Slot) Snapshot(now Instant, from Boot, claim Claim, m *Snapshot, fx *Ef
 }
 
 func (s *Slot) takeChunk(now Instant, m *Snapshot) {
+	s.mergeChunk(now, m)
+	s.backup.inboundSnapshot.nextChunk++
+	s.backup.inboundSnapshot.complete = m.Last
+	if m.Last {
+		s.backup.inboundSnapshot.wholeByLog = nil
+		s.reportSoon() // the claim will name this node only when its store has the copy too
+	}
+}
+
+func (s *Slot) mergeChunk(now Instant, m *Snapshot) {
 	for i := range m.Parts {
 		p := &m.Parts[i]
 		if !p.isValid() {
@@ -61,12 +73,6 @@ func (s *Slot) takeChunk(now Instant, m *Snapshot) {
 	for _, q := range m.Earlier {
 		s.earlier = AddEarlier(s.earlier, q, earlierMax)
 		s.noteRequest(q.Request, q.NotAfter)
-	}
-	s.backup.inboundSnapshot.nextChunk++
-	s.backup.inboundSnapshot.complete = m.Last
-	if m.Last {
-		s.backup.inboundSnapshot.wholeByLog = nil
-		s.reportSoon() // the claim will name this node only when its store has the copy too
 	}
 }
 

@@ -1,0 +1,54 @@
+package replica
+
+// A snapshot replaces what its learner had, and may never be completed. Say that A loses many packets, evicts its healthy backup B by
+// mistake, begins a transfer to B, and fails. B's old copy is then the only whole one. So B keeps it aside until the slot has a backup again.
+
+// fallback is the copy that a learner held as a merged stale replica; see IsMerged.
+type fallback struct {
+	sessions    Snapshot
+	heldUnder   Claim
+	lineage     []Turn
+	position    Position
+	newest      Stamp
+	offering    offering
+	lastPrimary Boot
+}
+
+// setAside returns the copy to fall back on if a snapshot that begins now is not completed, or nil. That copy is outside the table and its
+// accounts, so it is made only while memory is ample, and cannot have cold sessions.
+func (s *Slot) setAside(now Instant) *fallback {
+	if !s.IsMerged() {
+		return s.backup.fallback
+	}
+	if s.hasCold || !s.cfg.Memory.Ample() {
+		return nil
+	}
+	f := &fallback{
+		sessions:  Snapshot{Requests: s.requests.all(), Earlier: s.earlierAt(now.Wall)},
+		heldUnder: s.heldUnder, lineage: s.lineage, position: s.Position(), newest: s.newest,
+		offering: s.offering, lastPrimary: s.backup.lastPrimary,
+	}
+	for _, key := range s.table.Keys() {
+		if r := s.table.Peek(key); r != nil {
+			f.sessions.Parts = append(f.sessions.Parts, Part{Session: s.versionForMerge(now, r)})
+		}
+	}
+	return f
+}
+
+// HasFallback reports whether the node is a learner that has set an older copy aside, which the slot still needs.
+func (s *Slot) HasFallback() bool { return s.backup.fallback != nil && len(s.claim.Backups) == 0 }
+
+// Unlearn gives up a learner's snapshot. If the node has a fallback, it is a merged stale replica again.
+func (s *Slot) Unlearn(now Instant) {
+	f, fallsBack := s.backup.fallback, s.HasFallback()
+	s.Drop()
+	if !fallsBack {
+		return
+	}
+	s.role, s.offering = Holder, f.offering
+	s.heldUnder, s.lineage, s.epoch, s.newest = f.heldUnder, f.lineage, f.position.Epoch, f.newest
+	s.tail.reset(f.position.Seq)
+	s.backup.lastPrimary = f.lastPrimary
+	s.mergeChunk(now, &f.sessions)
+}
