@@ -67,6 +67,40 @@ func TestEvictionNeedsAWitness(t *testing.T) {
 	}
 }
 
+// The backup answers heartbeats but gets no entries, and the third member is late. The backup's answers are no second opinion.
+func TestBackupIsNoWitnessOfItsOwnEviction(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
+	r.fate = func(from, to *simNode, m replica.Message) fate {
+		if _, isReply := m.(*replica.HeartbeatReply); isReply && from == r.others[0] && to == r.primary {
+			r.after(90*time.Millisecond, r.release)
+			return keep
+		}
+		return r.dropUpdates(from, to, m)
+	}
+	r.set(r.primary, "new", replica.DurableAll)
+	r.run(5 * time.Second)
+	if r.stats.events[failover.EventEvicted] > 0 {
+		t.Errorf("the primary has left itself with the only copy:\n%s", r.describe(r.slot))
+	}
+}
+
+// The primary's gossip drops the third member for a while. No heartbeat was lost meanwhile only because none was sent.
+func TestReturningMemberIsNoWitnessAtOnce(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
+	const droppedFor = 4 * time.Second
+	r.net.falselyDead[[2]string{r.primary.name, r.others[0].name}] = r.now + droppedFor
+	r.setMembers(r.primary)
+	r.fate = r.dropUpdates
+	r.set(r.primary, "new", replica.DurableAll)
+	r.run(droppedFor)
+	r.setMembers(r.primary)
+	r.run(600 * time.Millisecond)
+	if r.hasEvicted() {
+		t.Errorf("the primary has trusted the third member at once:\n%s", r.describe(r.slot))
+	}
+	r.await("the eviction", 2*time.Second, r.hasEvicted)
+}
+
 // A restarted node knows no claims, and only one member, which is silent. It begins to open the slots. Gossip then drops that member and
 // reports the two that serve them, which were not asked.
 func TestMembersThatAppearDuringAnElectionMustAnswer(t *testing.T) {
