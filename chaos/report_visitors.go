@@ -34,7 +34,8 @@ func (r *Result) doubtfulCauses() (notes []string) {
 		}
 	}
 	if len(notes) > 0 {
-		notes = append(notes, "Those visitors had no answer between the faults. Leave more time between them, or raise -rate.")
+		notes = append(notes, "Those logins had their last right answer before an earlier fault had ended. "+
+			"To tell the causes apart, leave enough time between the faults for all visitors to come by at the -rate.")
 	}
 	return notes
 }

@@ -1,0 +1,53 @@
+package chaos
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/chaos/check"
+	"github.com/sessnode/sessnode/chaos/history"
+)
+
+// A kill lasts from 2 to 6 s, and a pause ends at 12 s. The visitor is found logged out at 11 s.
+func TestReportsSayWhenAnEarlierFaultMayBeTheCause(t *testing.T) {
+	for _, test := range []struct {
+		name               string
+		pauseFrom, rightAt time.Duration
+		wantsDoubt         bool
+	}{
+		{"seen after the kill", 10 * time.Second, 8 * time.Second, false},
+		{"seen only before the kill", 10 * time.Second, time.Second, true},
+		{"seen between the starts of overlapping faults", 4 * time.Second, 3 * time.Second, true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			who := history.Call{Client: "visitor001", Workload: history.Visits, Kind: history.Read, Session: "visitor001", Attr: "login-1"}
+			r, err := JudgeHistory(&history.History{
+				Run: history.Run{Length: 15 * time.Second, Copies: copies, App: true},
+				Faults: []history.Fault{
+					{Kind: history.Kill, Whom: []string{"node-1"}, From: 2 * time.Second, Until: 6 * time.Second},
+					{Kind: history.Pause, Whom: []string{"node-2"}, From: test.pauseFrom, Until: 12 * time.Second},
+				},
+				Operations: []history.Operation{
+					{ID: 1, Call: who, Answer: history.Answer{Outcome: history.OK, Output: "visitor001"}, Invoked: test.rightAt, Returned: test.rightAt},
+					{ID: 2, Call: who, Answer: history.Answer{Outcome: history.OK}, Invoked: 11 * time.Second, Returned: 11 * time.Second},
+				},
+			}, check.Limits{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			var text, page strings.Builder
+			if err := errors.Join(r.Print(&text), r.Report(&page)); err != nil {
+				t.Fatal(err)
+			}
+			for _, report := range []string{text.String(), page.String()} {
+				for _, part := range []string{"1 of the wrong answers in the row of the pause", "before an earlier fault had ended"} {
+					if got := strings.Contains(report, part); got != test.wantsDoubt {
+						t.Errorf("says %q: got %t, want %t:\n%s", part, got, test.wantsDoubt, report)
+					}
+				}
+			}
+		})
+	}
+}
