@@ -50,7 +50,9 @@ func (s *Slot) completeEntries(fx *Effects) {
 	}
 }
 
-// AwaitAllBackups makes the pending entries wait for every backup, however few they asked for. A primary whose lease has lapsed calls it.
+// AwaitAllBackups makes the pending entries wait for every backup, however few they asked for. A primary calls it when a learner becomes a
+// backup, and when its lease has lapsed.
+//
 // Say that A has sent an entry to B but not to C, and pauses. B crashes, and C takes over and runs the client's retry. When A resumes and
 // reads the acknowledgement of B, it must not report its own execution too.
 func (s *Slot) AwaitAllBackups() {
