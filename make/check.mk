@@ -1,6 +1,7 @@
 # The static checks, and the tests that need only Go.
 
-.PHONY: static format vet modules vuln lint lint-main lint-nested imports cross race race-in-process race-processes simulation-test process-test slow-test
+.PHONY: static format vet modules vuln lint lint-main lint-nested imports cross simulation-test process-test slow-test
+.PHONY: race race-in-process race-adapters race-processes raced-directories
 .PHONY: test-all suite-times test-packages splits scorecard cells hundred replay fuzz cover
 
 bin/adapters.work: MODULES = $(ADAPTERS)
@@ -44,7 +45,7 @@ cross: ## build for the other operating systems, and for 32-bit CPUs
 	GOOS=windows GOARCH=amd64 $(GO) build $(QUICKLY) ./...
 	GOOS=linux GOARCH=arm $(GO) build $(QUICKLY) ./...
 
-race: race-in-process race-processes ## test the concurrent packages under the race detector; QUICK=1 runs a quick part
+race: race-in-process $(if $(QUICK),,race-adapters) race-processes ## test the concurrent packages under the race detector; QUICK=1 runs a quick part
 
 # Packages whose tests start processes.
 PROCESSES := /(chaos|chaos/lab|chaos/disc|child.*|cmd/sessnode.*|examples/.*|integration/.*)$$
@@ -54,18 +55,26 @@ COMPUTING := /(failover|replica|ring|chaos/check|repocheck|scorecard)$$
 # quick run leaves out those of package node, which take as long as all others together. It also leaves out package archive.
 STARTING_GOROUTINES = $(sort $(dir $(shell grep -rlE '^\s*go |\.Go\b|sync\.(RW)?Mutex' --include='*.go' --exclude='*_test.go' \
 	./admin ./cache ./client/*.go ./internal ./metrics ./node/internal ./redis/*.go ./store ./udp ./wire)))
-RACE = $(GO) test -race -vet=off -timeout 45m $(if $(QUICK),-short)
-race-in-process race-processes: CGO_ENABLED := 1
+# The packages that a whole run of race-in-process tests, of those that RACED names. Package node takes longest, so it is first.
+RACED ?= ./node ./...
+RACED_PACKAGES = $(GO) list $(RACED) | grep -Ev '$(PROCESSES)|$(COMPUTING)'
+RACE = $(GO) test -race -vet=off $(if $(QUICK),-short -timeout 45m,-timeout 2h)
+race-in-process race-adapters race-processes: CGO_ENABLED := 1
 
-# One CPU each: the detector crashes when two run the timers of a synctest bubble (golang/go#78156). Package node takes longest, so it is first.
-race-in-process: bin/adapters.work
+# One CPU each: the detector crashes when two run the timers of a synctest bubble (golang/go#78156).
+race-in-process:
 ifeq ($(QUICK),)
-	$(RACE) -cpu 1 ./node $$($(GO) list ./... | grep -Ev '$(PROCESSES)|$(COMPUTING)')
-	$(IN_ADAPTERS) $(RACE) -cpu 1 $(call packages,$(ADAPTERS))
-	cd client/frameworks && $(RACE) $(GIN_TAGS) -cpu 1 ./...
+	packages=$$($(RACED_PACKAGES)) && $(RACE) -cpu 1 $$packages
 else
 	$(RACE) -cpu 1 $$($(GO) list $(STARTING_GOROUTINES) | grep -Ev '$(PROCESSES)|/store/archive$$')
 endif
+
+race-adapters: bin/adapters.work
+	$(IN_ADAPTERS) $(RACE) -cpu 1 $(call packages,$(ADAPTERS))
+	cd client/frameworks && $(RACE) $(GIN_TAGS) -cpu 1 ./...
+
+raced-directories: # print the top directories of the packages of race-in-process, each of which is a suite of test-all
+	@$(RACED_PACKAGES) | cut -d / -f 4 | sort -u | grep .
 
 # One package at a time: nodes take ten times the CPU time here, and two clusters at once would be overloaded. The tests under chaos build
 # their nodes without the detector, so they are left out.

@@ -24,7 +24,7 @@ var notRun = map[string][]string{
 		"figures"},
 	"It prepares a measurement.":  {"bench-java", "bench-java-if-possible", "pages-packages"},
 	"It writes or removes files.": {"alerts-record", "clean", "image", "packages", "page", "pgo", "suite-times"},
-	"It prints a list.":           {"help", "help-all"},
+	"It prints a list.":           {"help", "help-all", "raced-directories"},
 }
 
 // TestEverySuiteRuns asks make for its targets, so that a new one fails here whatever its name is.
