@@ -3,6 +3,7 @@ package replica
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -121,13 +122,29 @@ func TestReplicasAgreeAfterAccessesOffHeap(t *testing.T) {
 	const sessions = 20
 	w, rng := newSite(t, sessions, 300, nil), rand.New(rand.NewPCG(testenv.Seed(t), 2))
 	values := map[string]string{}
-	for i := range 2000 {
-		w.advance(time.Millisecond << rng.IntN(17))
-		id := fmt.Sprint("s", rng.IntN(sessions))
+	idleFor := slices.Repeat([]time.Duration{time.Second}, sessions) // newSite has let a second pass.
+	read := func(n int) (id string) {
+		id = fmt.Sprint("s", n)
 		res, _ := w.ask(visit(id))
-		if got, _ := res.Session.Get("c"); res.Status != StatusOK || string(got) != values[id] {
-			t.Fatalf("request %d: %v with %q, want %q", i, res.Status, got, values[id])
+		if res.Status != StatusOK {
+			t.Fatalf("%s: %v, after %v without a request", id, res.Status, idleFor[n])
 		}
+		if got, _ := res.Session.Get("c"); string(got) != values[id] {
+			t.Fatalf("%s has %q, want %q", id, got, values[id])
+		}
+		idleFor[n] = 0
+		return id
+	}
+	for i := range 2000 {
+		gap := time.Millisecond << rng.IntN(17)
+		for n := range idleFor {
+			if idleFor[n]+gap >= siteIdle { // Chance has passed this session over, and it would rightly expire.
+				read(n)
+			}
+			idleFor[n] += gap
+		}
+		w.advance(gap)
+		id := read(rng.IntN(sessions))
 		if rng.IntN(5) == 0 {
 			values[id] = strings.Repeat("c", rng.IntN(200))
 			w.ask(&Request{Commit: set(id, "c", values[id])})
