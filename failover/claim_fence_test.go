@@ -10,8 +10,8 @@ import (
 )
 
 // TestPromiseFencesUpdates: a primary falls silent with an update in flight. A backup tells the next primary its log position
-// and promises it the slot, and then the update arrives. If the backup acknowledged it, the client would be told of two
-// copies, while the next primary knew of none.
+// and promises it the slot, and then the update arrives. The backup must not acknowledge it, because the next primary
+// knows of no such entry.
 func TestPromiseFencesUpdates(t *testing.T) {
 	r := newTrial(t, worldConfig{seed: 1, nodes: 4, slots: 4, backups: 2})
 	first, second := r.backups[0], r.backups[1]
@@ -21,6 +21,7 @@ func TestPromiseFencesUpdates(t *testing.T) {
 		case from == second && to == first && r.isPromise(m):
 			r.release()
 		case from == second && to == r.primary && isAck(m):
+			t.Error("the backup has acknowledged an update after its promise")
 			return pass
 		case from == r.primary && to == second && r.isUpdate(m) && len(r.kept) == 0:
 			return keep

@@ -34,7 +34,7 @@ func TestDeposedPrimaryOffersOnlyWhatIsMissing(t *testing.T) {
 	}
 }
 
-// The answer to an offer takes longer than the stale replica waits before it repeats the offer.
+// The answer to an offer takes longer than the stale replica ever waits before it repeats the offer, which is a second.
 func TestSlowStaleReplicaCompletesItsOffer(t *testing.T) {
 	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
 	r.fate = r.mute(r.primary)
@@ -44,9 +44,9 @@ func TestSlowStaleReplicaCompletesItsOffer(t *testing.T) {
 			return pass
 		}
 		late := &parcel{from: from, to: to, link: r.path(from, to).link, sent: from.instant(r.now).Mono, m: m}
-		r.after(400*time.Millisecond, func() { r.receive(late) })
+		r.after(1200*time.Millisecond, func() { r.receive(late) })
 		return drop
 	}
 	r.await("the primary steps down", time.Second, func() bool { return r.primary.core.Role(r.slot) == replica.Holder })
-	r.await("the stale copy is dropped", 2*time.Second, func() bool { return r.primary.core.Role(r.slot) != replica.Holder })
+	r.await("the stale copy is dropped", 6*time.Second, func() bool { return r.primary.core.Role(r.slot) != replica.Holder })
 }

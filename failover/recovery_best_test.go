@@ -44,11 +44,11 @@ func TestLongerCopyOfTheSameLogOpensTheSlot(t *testing.T) {
 	})
 }
 
-// A former primary returns with its old disk, and one other member whose disk knows the later claim. They have joined through gossip, so
-// only the election makes that member recall the claim. The slot waits for the disks that the claim names.
+// A former primary returns with its old disk, and two other members whose disks know the later claim. They are a majority, and have joined
+// through gossip, so only the election makes those members recall the claim. The slot waits for the disks that the claim names.
 func TestWitnessRecallsTheClaimThatOutranksAnOldDisk(t *testing.T) {
 	testenv.EachSeed(t, 10, func(t *testing.T, seed uint64) {
-		w := formed(t, worldConfig{seed: seed, nodes: 4, slots: 1, backups: 1, expect: 4, settle: time.Second, stores: true})
+		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 1, backups: 1, expect: 5, settle: time.Second, stores: true})
 		former := w.nameOf(w.nodes["n1"].core.Claim(0).Primary)
 		w.commitAndWait("early", creates)
 		w.run(2 * time.Second)
@@ -57,7 +57,7 @@ func TestWitnessRecallsTheClaimThatOutranksAnOldDisk(t *testing.T) {
 		w.commitAndWait("late", creates)
 		w.run(2 * time.Second)
 		claim := w.nodes[w.up()[0]].core.Claim(0)
-		witness := w.up()[slices.IndexFunc(w.up(), func(name string) bool { return !claim.Holds(w.nodes[name].self.Boot) })]
+		witnesses := slices.DeleteFunc(slices.Clone(w.up()), func(name string) bool { return claim.Holds(w.nodes[name].self.Boot) })
 		for _, name := range w.up() {
 			w.kill(name, 2*time.Second)
 		}
@@ -65,7 +65,9 @@ func TestWitnessRecallsTheClaimThatOutranksAnOldDisk(t *testing.T) {
 			_, isClaims := m.(*replica.Claims)
 			return isClaims
 		}
-		w.restart(witness)
+		for _, name := range witnesses {
+			w.restart(name)
+		}
 		w.restart(former)
 		w.run(8 * time.Second)
 		if n := w.stats.events[failover.EventRevived]; n > 0 {

@@ -303,6 +303,8 @@ func TestDeletedKeysStayDeletedWhenAMemberReturns(t *testing.T) {
 		for i := range count {
 			client.transcript("GETDEL " + keyOf(i) + " → 1")
 		}
+		// This request makes the cut-off node serve as a side of its own. Otherwise it would drop its copies without a merge.
+		c.doors[2].dial(t).transcript("SET other 1 EX 60 → OK")
 		time.Sleep(6 * time.Minute)
 		c.Heal()
 		time.Sleep(time.Minute)
