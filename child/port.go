@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"runtime"
 	"strconv"
 	"sync"
@@ -57,6 +58,7 @@ func isFree(addr string) bool {
 	// A process that started now would keep a copy of the sockets, and so the port, until its exec. Only on Linux does package net
 	// not take this lock itself.
 	if runtime.GOOS == "linux" {
+		finishPidfdCheck()
 		syscall.ForkLock.RLock()
 		defer syscall.ForkLock.RUnlock()
 	}
@@ -71,6 +73,14 @@ func isFree(addr string) bool {
 	}
 	return tcp.Close() == nil
 }
+
+// finishPidfdCheck returns when package os has checked whether the kernel has pidfds, which it does when it first finds or starts a process.
+// That check forks without taking syscall.ForkLock; see os_checkClonePidfd in Go's syscall/exec_linux.go.
+var finishPidfdCheck = sync.OnceFunc(func() {
+	if self, err := os.FindProcess(os.Getpid()); err == nil {
+		_ = self.Release() // This fails only on Windows.
+	}
+})
 
 // reserve reports whether the port was not reserved yet, and reserves it. The lock is a Unix socket with an abstract name:
 // such names belong to a network namespace, as ports do, and the kernel frees them when the process exits.

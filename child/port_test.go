@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+	"time"
 )
 
 func TestFreeAddrsAreDistinct(t *testing.T) {
@@ -79,6 +80,39 @@ func TestFreeAddrsAreFreeWhileProcessesStart(t *testing.T) {
 		}
 		listener.Close()
 	}
+}
+
+// Go forks once more for the first process that a program starts, so each trial needs a new program.
+func TestFreeAddrsAreFreeWhileTheFirstProcessStarts(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only on Linux does FreeAddrs wait for processes that start")
+	}
+	t.Setenv("GORACE", "atexit_sleep_ms=0")
+	for range 50 {
+		out, err := exec.Command(os.Args[0], "first-start").Output()
+		if err != nil || len(out) > 0 {
+			t.Fatalf("got %q, %v, want no error", out, err)
+		}
+	}
+}
+
+// bindDuringAStart binds free addresses while another goroutine starts a process.
+func bindDuringAStart() error {
+	const bindsMax = 200 // Each keeps a descriptor and a port.
+	ended := make(chan error, 1)
+	time.AfterFunc(time.Millisecond, func() { ended <- exec.Command("true").Run() })
+	for i := 0; i < bindsMax && len(ended) == 0; i++ {
+		addrs, err := FreeAddrs(1)
+		if err != nil {
+			return err
+		}
+		socket, err := net.ListenPacket("udp", addrs[0])
+		if err != nil {
+			return err
+		}
+		socket.Close()
+	}
+	return <-ended
 }
 
 // A probe binds the port for a moment, in which its owner could not.

@@ -41,6 +41,12 @@ func TestMain(m *testing.M) {
 		fmt.Print(reserve(port))
 		os.Exit(0)
 	}
+	if len(os.Args) == 2 && os.Args[1] == "first-start" {
+		if err := bindDuringAStart(); err != nil {
+			fmt.Print(err)
+		}
+		os.Exit(0)
+	}
 	goleak.VerifyTestMain(m)
 }
 
