@@ -14,6 +14,7 @@ import (
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/internal/text/nodelog"
 	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store/storetest"
 )
 
@@ -134,6 +135,18 @@ func (c *cluster) restart(i int) {
 	stopped.Kill()
 	time.Sleep(time.Second)
 	c.start(i)
+}
+
+// beginLoads asks a node from its own process for sessions of many slots, so that it does not depend on chance whether it has any to retry.
+func (c *cluster) beginLoads(i int) {
+	n := c.nodeAt(i)
+	var loads sync.WaitGroup
+	c.t.Cleanup(loads.Wait)
+	for number := range c.setup.slots {
+		loads.Go(func() {
+			_, _ = n.Load(c.t.Context(), &replica.Load{Key: replica.Key{App: "default", ID: fmt.Sprint("absent-", number)}}) // Only the attempts matter.
+		})
+	}
 }
 
 // nodeAt returns nil for a node that is dead.

@@ -84,6 +84,9 @@ func steady(i illness) trouble { return trouble{illness: i, isSteady: true} }
 var (
 	nodeOutage = trouble{isSatOut: true, illness: illness{"an outage of n1", func(c *cluster) {
 		c.Isolate(host(0))
+		if c.setup.isEmbedded {
+			c.beginLoads(0)
+		}
 		c.wait(300 * time.Millisecond) // An embedded node's server still works on the requests that it has accepted.
 		c.isolate(0)
 	}}}

@@ -23,7 +23,9 @@ func TestBothReplicasStall(t *testing.T) {
 	playKnown(t, drawnCell{setup: setup{nodes: 5}, trouble: stall(2), lasts: 6 * time.Second})
 }
 
+// The first cell takes no step, because the loss of a zone that happens to hold no slot alone is safe at once, and ends the warning.
 func TestZoneReturns(t *testing.T) {
+	playKnown(t, drawnCell{setup: setup{nodes: 4, zones: 2}, trouble: zoneOutage, lasts: 8 * time.Second})
 	playKnown(t, drawnCell{setup: setup{nodes: 4, zones: 2}, trouble: zoneOutage, lasts: 8 * time.Second, step: zoneLoss, target: 1})
 }
 
