@@ -66,6 +66,7 @@ func guardWorld(t *testing.T, seed uint64) (*world, *rand.Rand) {
 		seed: seed, nodes: nodes, stores: seed/3%2 == 1, guard: true, minMembers: nodes/2 + 1, expect: nodes, slots: 8, backups: 1 + rng.IntN(3)/2,
 		settle: 400 * time.Millisecond, clientPause: 80 * time.Millisecond, loss: []float64{0, 0.02}[rng.IntN(2)], drift: 0.02,
 		unsureLoss: 0.05, duplicates: 0.01, skew: 100 * time.Millisecond, gossipLag: 200 * time.Millisecond, multipleDeaths: true,
+		closesPorts: true,
 	})
 	return w, rng
 }

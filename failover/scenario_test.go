@@ -48,7 +48,7 @@ func scenarioOf(seed uint64, steps int) scenario {
 		transfersMax: int(pick(0, 0, 8)), bytesPerSecond: int(pick(0, 0, 64<<10)), settle: milliseconds(100, 400, 900, 1500),
 		loss: pick(0, 0, 0.01, 0.03), duplicates: pick(0, 0, 0.02), stalls: rng.IntN(2) == 0,
 		drift: pick(0, 0.02), skew: milliseconds(0, 100, 200), gossipLag: milliseconds(0, 200, 500),
-		clientPause: 60 * time.Millisecond, detectsSplits: true, multipleDeaths: s.pattern == overlapping,
+		clientPause: 60 * time.Millisecond, detectsSplits: true, closesPorts: true, multipleDeaths: s.pattern == overlapping,
 	}
 	s.stores, s.cold = rng.IntN(2) == 0, rng.IntN(2) == 0
 	s.unsureLoss = pick(0, 0.05, 0.5)

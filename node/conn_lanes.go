@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/cluster/lane"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -85,29 +86,13 @@ func (n *Node) queueLog(c *wire.Conn, slot uint32, m replica.Message) error {
 	return err
 }
 
-// send queues a message for another member: log messages in order, snapshots on the bulk lane, and everything else on
-// the control lane.
+// send queues a message for another member, on the stream that package lane names.
 func (n *Node) send(c *wire.Conn, e replica.Envelope) error {
-	m := e.Msg
-	switch m := m.(type) {
-	case *replica.Update:
-		return n.queueLog(c, m.Slot, m)
-	case *replica.Ack:
-		return n.queueLog(c, m.Slot, m)
-	case *replica.HandOff:
-		return n.queueLog(c, m.Slot, m)
-	case *replica.Check: // must follow the updates that it covers
-		return n.queueLog(c, m.Slot, m)
-	case *replica.Fetched:
-		return n.queueLog(c, m.Slot, m)
-	case *replica.Fenced:
-		return n.queueLog(c, m.Claim.Slot, m)
-	case *replica.Claims:
-		if len(m.Claims) == 1 {
-			return n.queueLog(c, m.Claims[0].Slot, m)
-		}
-	case *replica.Snapshot, *replica.SnapshotReply, *replica.Offer, *replica.OfferReply, *replica.Tail:
-		return n.queue(c, bulkLane(c), m)
+	switch kind, slot := lane.Of(e.Msg); kind {
+	case lane.Log:
+		return n.queueLog(c, slot, e.Msg)
+	case lane.Bulk:
+		return n.queue(c, bulkLane(c), e.Msg)
 	}
-	return n.queue(c, controlLane, m)
+	return n.queue(c, controlLane, e.Msg)
 }
