@@ -114,8 +114,11 @@ func (c *Core) offerHandOff(now replica.Instant, h *handOff, fx *replica.Effects
 func (c *Core) receiveHandOff(now replica.Instant, from replica.Boot, m *replica.HandOff, fx *replica.Effects) {
 	s := c.slotAt(m.Slot)
 	if s == nil || c.lifecycle.leaving || c.lifecycle.quiescing || !c.acceptsCopies() || c.ClockOff(c.Self()) ||
-		s.claim.Primary != from || s.claim.Epoch != m.Epoch || !s.isEqualAt(m.Head) ||
-		s.agreement.promise.holds(now) {
+		s.claim.Primary != from || s.claim.Epoch != m.Epoch || !s.isEqualAt(m.Head) {
+		return
+	}
+	mayBeTakenBack := s.agreement.promise.candidate == from // The offer may be older than that promise, and the new claim still on its way.
+	if s.agreement.promise.holds(now) || mayBeTakenBack {
 		return
 	}
 	next := s.claim

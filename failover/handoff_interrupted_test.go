@@ -210,3 +210,37 @@ func TestIncompleteTransferIsNoCopy(t *testing.T) {
 		}
 	}
 }
+
+// A offers its slot to B, and takes it back by an election. The offer arrives after B's promise has expired, and before A's new claim.
+func TestLateHandOffIsRefusedAfterAPromise(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1})
+	backup := r.backups[0]
+	r.fate = func(_, _ *simNode, m replica.Message) fate {
+		switch m.(type) {
+		case *replica.HandOff:
+			return keep
+		case *replica.Claims, *replica.Snapshot:
+			return drop
+		}
+		return pass
+	}
+	before := r.primary.core.Epoch(r.slot)
+	r.drain(r.primary.name)
+	r.await("the primary takes the slot back", 2*time.Second, func() bool { return r.primary.core.Epoch(r.slot) > before })
+	r.kept = r.kept[:1]
+	late := r.kept
+	r.fate = func(_, _ *simNode, m replica.Message) fate {
+		switch m.(type) {
+		case *replica.Heartbeat, *replica.HeartbeatReply:
+			return pass
+		}
+		return drop
+	}
+	r.run(900 * time.Millisecond)
+	r.kept = late
+	r.release()
+	r.run(time.Millisecond)
+	if backup.core.Role(r.slot) == replica.Primary {
+		t.Errorf("the backup has taken a slot that its primary has taken back:\n%s", r.describe(r.slot))
+	}
+}
