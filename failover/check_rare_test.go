@@ -94,6 +94,16 @@ func TestExpiryCheckAllowsOnlyOneExpiryOnEachSide(t *testing.T) {
 			cutPrimary(r)
 			expire()
 		}},
+		{"before a retry creates it on the other side", "", func(r *trial, expire func()) {
+			expire()
+			cutPrimary(r)
+			r.awaitSuccessor()
+			r.checkTried(&replica.Request{Commit: r.client.commit(r.id, true)})
+		}},
+		{"before a retry outside a partition", "expires again", func(r *trial, expire func()) {
+			expire()
+			r.checkTried(&replica.Request{Commit: r.client.commit(r.id, true)})
+		}},
 		{"while the other side has no copy", "expires again", func(r *trial, expire func()) {
 			r.partition([]string{r.others[0].name}, cutHold)
 			expire()

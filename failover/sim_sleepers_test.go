@@ -84,7 +84,8 @@ func (s *sleeper) use(id string, idle time.Duration, times int) {
 	s.w.after(pause, func() { s.ask(id, m, func(replica.Result) { s.use(id, idle, times-1) }) })
 }
 
-// checkTried records an access that reached a node.
+// checkTried records an access that reached a node. If a session expires on one side of a partition while its creation is still being
+// retried, the retry can create it on the other, and it then expires once more (G9).
 func (w *world) checkTried(m *replica.Request) {
 	var s *idleSession
 	switch {
@@ -93,8 +94,12 @@ func (w *world) checkTried(m *replica.Request) {
 	case m.Load != nil && (!m.Load.Peek || m.Load.SlideMillis != 0):
 		s = w.check.idle[m.Load.Key]
 	}
-	if s != nil {
-		s.tried = w.now
+	if s == nil {
+		return
+	}
+	s.tried = w.now
+	if m.Commit != nil && m.Commit.Create && w.isDivided(m.SlotOf(w.cfg.slots)) {
+		s.expired = 0
 	}
 }
 
