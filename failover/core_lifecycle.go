@@ -10,6 +10,7 @@ import (
 type lifecycle struct {
 	joinedAt    time.Duration // joinedAt is when the node joined the cluster.
 	stalledAt   time.Duration // stalledAt is when it last resumed after a stall, or zero.
+	isSetAside  bool          // isSetAside means that the members count the node as draining because it is ill.
 	resigning   bool          // resigning means that the node passes its vote on, because it is about to leave.
 	quiescing   bool          // quiescing means that the node refuses requests, because it is about to leave.
 	leaving     bool          // leaving means that the node has stepped down from every slot.

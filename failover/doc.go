@@ -39,7 +39,7 @@
 //	log_*           updates and acknowledgements on a backup
 //	rereplicate, rebalance, drain  why copies and primaries move
 //	transfer*, handoff             how they move
-//	heal_*          offers after a partition, and anti-entropy
+//	heal_*          offers after a partition, how long stale copies are kept, and anti-entropy
 //	recovery*       restart from disk, and damaged copies
 //	outdated*       reporting a slot that continues from a copy that may lack commits
 //	guard*          the guard policy: majority leases, Paxos ballots, the roster of voters

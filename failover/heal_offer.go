@@ -70,7 +70,7 @@ func (c *Core) receiveOffer(now replica.Instant, from replica.Boot, m replica.Me
 		}
 	case *replica.OfferReply:
 		if s := c.slotAt(m.Slot); s != nil && !c.namedButStale(s) {
-			s.data.OfferReply(from, m)
+			c.takeConfirmation(now, s, from, m)
 			c.retryLater(m.Slot)
 			c.yield(s)
 			if s.data.Offers() && !m.Refused && s.claim.Primary == from {

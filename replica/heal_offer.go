@@ -51,17 +51,15 @@ func (s *Slot) Offers() bool {
 	return s.role == Holder && !s.offering.merged || s.role == Backup && s.offering.diverged
 }
 
-// IsMerged reports whether the node is a stale replica that has nothing left to offer, and keeps its copy because the primary has the only
-// other one. Say that A loses many packets, and evicts its healthy backup B by mistake. If B dropped its copy and A then failed, the slot
-// would restart empty. This way it continues from B's copy, which is reported as outdated.
+// IsMerged reports whether the node is a stale replica that has nothing left to offer, and has kept its copy; see KeepAfterMerge.
 func (s *Slot) IsMerged() bool { return s.role == Holder && s.offering.merged }
 
-// KeepAfterMerge makes a stale replica keep its copy for as long as the slot has no backup; see IsMerged.
+// KeepAfterMerge makes a stale replica keep its copy when the primary has merged it. The caller drops it once the slot can do without.
 func (s *Slot) KeepAfterMerge() { s.offering.keeps = s.role == Holder }
 
-// endMerge drops a stale copy that the primary has merged, unless it is the slot's second copy.
+// endMerge drops a stale copy that the primary has merged, unless the caller keeps it.
 func (s *Slot) endMerge() {
-	if s.offering.keeps && len(s.claim.Backups) == 0 {
+	if s.offering.keeps {
 		s.offering.merged = true
 	} else {
 		s.Drop()

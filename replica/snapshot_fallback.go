@@ -1,9 +1,9 @@
 package replica
 
 // A snapshot replaces what its learner had, and may never be completed. Say that A loses many packets, evicts its healthy backup B by
-// mistake, begins a transfer to B, and fails. B's old copy is then the only whole one. So B keeps it aside until the slot has a backup again.
+// mistake, begins a transfer to B, and fails. B's old copy is then the only whole one. So B keeps it aside until the transfer has made it a backup.
 
-// fallback is the copy that a learner held as a merged stale replica; see IsMerged.
+// fallback is the whole copy that a learner held before its snapshot began: a merged stale one, or an earlier snapshot.
 type fallback struct {
 	sessions    Snapshot
 	heldUnder   Claim
@@ -17,7 +17,7 @@ type fallback struct {
 // setAside returns the copy to fall back on if a snapshot that begins now is not completed, or nil. That copy is outside the table and its
 // accounts, so it is made only while memory is ample, and cannot have cold sessions.
 func (s *Slot) setAside(now Instant) *fallback {
-	if !s.IsMerged() {
+	if !s.IsMerged() && !s.Learnt() {
 		return s.backup.fallback
 	}
 	if s.hasCold || !s.cfg.Memory.Ample() {
@@ -36,14 +36,14 @@ func (s *Slot) setAside(now Instant) *fallback {
 	return f
 }
 
-// HasFallback reports whether the node is a learner that has set an older copy aside, which the slot still needs.
-func (s *Slot) HasFallback() bool { return s.backup.fallback != nil && len(s.claim.Backups) == 0 }
+// HasFallback reports whether the node is a learner that has set an older copy aside.
+func (s *Slot) HasFallback() bool { return s.backup.fallback != nil }
 
-// Unlearn gives up a learner's snapshot. If the node has a fallback, it is a merged stale replica again.
+// Unlearn gives up a learner's snapshot. If the node has a fallback, it becomes a stale replica with that.
 func (s *Slot) Unlearn(now Instant) {
-	f, fallsBack := s.backup.fallback, s.HasFallback()
+	f := s.backup.fallback
 	s.Drop()
-	if !fallsBack {
+	if f == nil {
 		return
 	}
 	s.role, s.offering = Holder, f.offering

@@ -72,6 +72,9 @@ func appendOfferReply(b []byte, m *replica.OfferReply) []byte {
 	for _, i := range m.Wanted {
 		b = appendUint32(b, i)
 	}
+	if m.Epoch != 0 {
+		b = appendUvarint(b, m.Epoch)
+	}
 	return b
 }
 
@@ -80,6 +83,9 @@ func readOfferReply(r *reader) *replica.OfferReply {
 	m := &replica.OfferReply{Slot: c.Slot, Transfer: c.Transfer, Chunk: c.Chunk, Refused: c.Refused}
 	for range r.count("wanted", itemsMax, 1) {
 		m.Wanted = append(m.Wanted, r.uint32("wanted"))
+	}
+	if r.more() {
+		m.Epoch = r.uvarint("epoch")
 	}
 	return m
 }

@@ -200,6 +200,10 @@ func TestDecodeSkipsTrailingFields(t *testing.T) {
 			if m.Earlier == nil {
 				f.Payload = append(f.Payload, 0)
 			}
+		case *replica.OfferReply:
+			if m.Epoch == 0 {
+				f.Payload = append(f.Payload, 0)
+			}
 		case *replica.HandOff:
 			if m.Accesses == nil { // They have no encoding but their absence, and another sample has them.
 				continue
@@ -305,6 +309,7 @@ var endsEarlier = map[string][]int{
 	"Reply-heard-broker":  {4},
 	"Reply-heard":         {4},
 	"Snapshot-earlier":    {9},
+	"OfferReply-epoch":    {6},
 	"Roster-record":       {46},
 	"HeartbeatReply-lags": {14},
 	"Hello-settings":      {52}, "HandOff": {5}, "HandOff-accesses": {5, 6}, "Ack-stored": {7}, "Ack-answered": {7, 8}, "Update-asker": {17, 19}, "Update-token": {17}, "LayoutWanted-asker": {0}, "Layout-lifetime": {13}, "Heartbeat": {14}, "Heartbeat-off": {14}, "Heartbeat-repeated": {14}, "HeartbeatReply": {15}, "HeartbeatReply-led": {15, 21}, "HeartbeatReply-time": {15, 21, 29}, "AdminRequest": {1}, "AdminRequest-forget": {1}, "AdminReply": {14}, "AdminReply-refused": {2}, "Reply-slots": {35}, "Reply-sessions": {4}, "Reply-omitted": {460}, "Vote": {10}, "Ask-ballot": {3}, "Answer-ballot": {3}}

@@ -205,6 +205,7 @@ func slotSamples() []sample {
 			Sessions: []replica.Access{{Version: 0xf1f2f3f4f5f6f7f8, Ago: time.Minute, SlackMillis: 15_000}},
 		}}},
 		{"OfferReply", &replica.OfferReply{Slot: 700, Transfer: 78, Chunk: 1, Wanted: []uint32{0, 5}}},
+		{"OfferReply-epoch", &replica.OfferReply{Slot: 700, Transfer: 78, Chunk: 2, Epoch: 18}},
 	}
 }
 

@@ -1,0 +1,185 @@
+package failover_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// dropSnapshots is a fate under which no transfer ends. It stands for a slot that waits its turn, or takes seconds to copy.
+func dropSnapshots(_, _ *simNode, m replica.Message) fate {
+	if _, isChunk := m.(*replica.Snapshot); isChunk {
+		return drop
+	}
+	return pass
+}
+
+// A pauses, and its backup B takes over. A resumes, and B confirms its offer. B then crashes before the slot has a backup again. The commit
+// had two copies, and only one node has crashed.
+func TestDeposedPrimaryKeepsTheSecondCopy(t *testing.T) {
+	for _, guard := range []bool{false, true} {
+		t.Run(fmt.Sprint("guard=", guard), func(t *testing.T) {
+			r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1, guard: guard, multipleDeaths: true, detectsSplits: !guard})
+			successor := r.backups[0]
+			r.fate = dropSnapshots
+			r.pause(r.primary.name, 800*time.Millisecond, false)
+			r.run(850 * time.Millisecond)
+			if !r.serves(successor, r.slot) {
+				r.fail("the backup has not taken over:\n%s", r.describe(r.slot))
+			}
+			r.kill(successor.name, time.Second)
+			r.fate = nil
+			r.restartAfter(successor.name, 2*time.Second)
+			r.run(10 * time.Second)
+			r.wantValue(r.id, "v", "old")
+		})
+	}
+}
+
+// A evicts its backup C, which has paused, and then B, which has crashed. C resumes, and gets both claims before A has confirmed its offer. A
+// then crashes before the slot has a backup again.
+func TestEvictedBackupKeepsItsCopyUnderALaterClaim(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 4, slots: 4, backups: 2, multipleDeaths: true, detectsSplits: true})
+	r.fate = dropSnapshots
+	r.pause(r.backups[1].name, 2*time.Second, false)
+	r.await("the first eviction", time.Second, func() bool { return len(r.primary.core.Claim(r.slot).Backups) == 1 })
+	r.kill(r.backups[0].name, time.Second)
+	r.await("the second eviction", time.Second, func() bool { return len(r.primary.core.Claim(r.slot).Backups) == 0 })
+	r.run(2 * time.Second)
+	r.kill(r.primary.name, time.Second)
+	r.fate = nil
+	r.run(10 * time.Second)
+	r.wantValue(r.id, "v", "old")
+}
+
+// A evicts its backup C, which has paused. C resumes, and A confirms its offer. A and the other backup B then crash before the slot has its
+// second backup again. The commit had three copies, and only two nodes have crashed.
+func TestEvictedBackupKeepsTheThirdCopy(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 2, multipleDeaths: true, detectsSplits: true})
+	r.fate = dropSnapshots
+	r.pause(r.backups[1].name, 800*time.Millisecond, false)
+	r.run(850 * time.Millisecond)
+	r.kill(r.primary.name, time.Second)
+	r.kill(r.backups[0].name, time.Second)
+	r.fate = nil
+	r.run(10 * time.Second)
+	r.wantValue(r.id, "v", "old")
+}
+
+// A pauses, B takes over, and C becomes its backup. A learns of that claim. C then crashes, and B confirms A's offer before A has heard of
+// the eviction.
+func TestStaleReplicaKeepsItsCopyUntilItKnowsTheClaimOfTheMerge(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1, detectsSplits: true})
+	successor, third := r.backups[0], r.others[0]
+	r.fate = func(_, _ *simNode, m replica.Message) fate {
+		if _, isOffer := m.(*replica.Offer); isOffer {
+			return drop
+		}
+		return pass
+	}
+	r.pause(r.primary.name, 2*time.Second, false)
+	r.await("the stale replica knows of the new backup", 4*time.Second, func() bool { return r.primary.core.Claim(r.slot).Holds(third.self.Boot) })
+	r.kill(third.name, time.Second)
+	hasEvicted := func() bool { return len(successor.core.Claim(r.slot).Backups) == 0 }
+	isConfirmed := false
+	r.fate = func(_, _ *simNode, m replica.Message) fate {
+		switch m := m.(type) {
+		case *replica.Claims, *replica.Snapshot:
+			return drop
+		case *replica.Offer:
+			if !hasEvicted() {
+				return drop
+			}
+		case *replica.OfferReply:
+			isConfirmed = isConfirmed || !m.Refused
+		}
+		return pass
+	}
+	r.await("the confirmation", 5*time.Second, func() bool { return isConfirmed })
+	r.run(100 * time.Millisecond)
+	if role := r.primary.core.Role(r.slot); role != replica.Holder {
+		t.Errorf("the stale replica has dropped the second copy:\n%s", r.describe(r.slot))
+	}
+}
+
+// A has copied the slot to C, and names it as its backup in a claim that is lost. A evicts C again, and begins another transfer.
+func TestLearnerKeepsAWholeSnapshotThroughTheNextTransfer(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1, multipleDeaths: true, detectsSplits: true})
+	learner := r.others[0]
+	r.kill(r.backups[0].name, 100*time.Millisecond)
+	r.await("the snapshot is whole", 3*time.Second, func() bool { return learner.core.Copies(r.slot) })
+	r.fate = func(_, _ *simNode, m replica.Message) fate {
+		switch m := m.(type) {
+		case *replica.Claims, *replica.Ask:
+			if r.primary.core.Claim(r.slot).Holds(learner.self.Boot) {
+				return drop
+			}
+		case *replica.Snapshot:
+			m.Parts, m.Last = nil, false // The slot stands for one that needs several chunks.
+		case *replica.SnapshotReply:
+			return drop
+		}
+		return pass
+	}
+	r.await("the learner is named", time.Second, func() bool { return r.primary.core.Claim(r.slot).Holds(learner.self.Boot) })
+	r.set(r.primary, "old", replica.DurableAll)
+	r.await("the next transfer", 5*time.Second, func() bool { return !learner.core.Copies(r.slot) })
+	r.kill(r.primary.name, 100*time.Millisecond)
+	r.fate = nil
+	r.await("the learner serves", 10*time.Second, func() bool { return r.serves(learner, r.slot) })
+	r.wantValue(r.id, "v", "old")
+}
+
+func TestStaleReplicaGivesUpItsCopyOnlyForAReason(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		change func(r *trial, n *simNode)
+		want   replica.Role
+	}{
+		{"it drains", func(r *trial, n *simNode) { r.drain(n.name) }, replica.Holder},
+		{"it needs the memory", func(_ *trial, n *simNode) { n.core.RunShortOfMemory() }, replica.Absent},
+		{"it is set aside", func(r *trial, n *simNode) {
+			n.self.Draining = true
+			r.gossip(time.Millisecond)
+		}, replica.Absent},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 2, detectsSplits: true})
+			evicted := r.backups[1]
+			r.fate = dropSnapshots
+			r.pause(evicted.name, 800*time.Millisecond, false)
+			r.run(2 * time.Second)
+			tt.change(r, evicted)
+			r.run(2 * time.Second)
+			if got := evicted.core.Role(r.slot); got != tt.want {
+				t.Errorf("got the role %d, want %d:\n%s", got, tt.want, r.describe(r.slot))
+			}
+		})
+	}
+}
+
+// A is cut off and takes a write. After the heal, the chunk that brings that write is the last of its offer, and is refused.
+func TestRefusedLastChunkIsNoConfirmation(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1, detectsSplits: true})
+	r.partition([]string{r.primary.name}, cutDrop)
+	r.run(4 * time.Second)
+	r.set(r.primary, "new", replica.DurableAll)
+	r.run(20 * time.Millisecond)
+	isRefused := false
+	r.fate = func(from, to *simNode, m replica.Message) fate {
+		o, isOffer := m.(*replica.Offer)
+		if !isOffer || !o.Last || len(o.Parts) == 0 || isRefused {
+			return pass
+		}
+		isRefused = true
+		r.world.send(to, replica.Envelope{To: from.self.Boot, Msg: &replica.OfferReply{Slot: o.Slot, Transfer: o.Transfer, Chunk: o.Chunk, Refused: true}})
+		return drop
+	}
+	healAndSettle(r.world)
+	if !isRefused {
+		t.Fatal("no last chunk has brought the write")
+	}
+	r.wantValue(r.id, "v", "new")
+}
