@@ -23,6 +23,7 @@ type checks struct {
 	lost    []bool                 // all replicas were out of reach at some time
 	lostAt  [][]time.Duration      // when a dying node may have taken the only copy of something along
 	entries []lastEntry
+	facts   [][]*fact // the latest that clients were told of
 
 	known   map[replica.Boot][]replica.Claim // by incarnation and slot
 	effects map[replica.RequestID]effect
@@ -32,7 +33,8 @@ type checks struct {
 	awaited map[term]versions // see awaitPending
 	idle    map[replica.Key]*idleSession
 
-	crashes crashes
+	crashes        crashes
+	factsByRequest map[replica.RequestID]*fact
 
 	conflicts []replica.Conflict // reported by nodes, in order
 	excuses   excuseCounts
@@ -63,7 +65,7 @@ func newChecks(slots int) checks {
 		highest: make([]replica.Claim, slots), lost: make([]bool, slots), lostAt: make([][]time.Duration, slots), entries: make([]lastEntry, slots),
 		crashes: newCrashes(), effects: map[replica.RequestID]effect{}, ended: map[replica.Key]uint64{}, idle: map[replica.Key]*idleSession{},
 		divided: make([]bool, slots), heals: make([]heal, slots), losses: map[replica.Key]loss{}, excuses: excuseCounts{},
-		awaited: map[term]versions{},
+		awaited: map[term]versions{}, facts: make([][]*fact, slots), factsByRequest: map[replica.RequestID]*fact{},
 	}
 }
 

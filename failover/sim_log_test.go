@@ -18,7 +18,11 @@ type eventLog struct {
 
 // note adds a line to the log.
 func (w *world) note(format string, args ...any) {
-	line := fmt.Sprintf("%9.4fs ", (w.now-began).Seconds()) + fmt.Sprintf(format, args...)
+	line := fmt.Sprintf(format, args...)
+	if w.hooks.onNote != nil {
+		w.hooks.onNote(line)
+	}
+	line = fmt.Sprintf("%9.4fs %s", (w.now - began).Seconds(), line)
 	if w.log.print {
 		fmt.Println(line)
 	}

@@ -17,6 +17,8 @@ type simNode struct {
 	core  *failover.Core
 	paths []*path // by the index of the receiver
 
+	copies []heldCopy // by slot
+
 	up        bool
 	startedAt time.Duration
 	leaving   bool // told to leave gracefully
@@ -85,7 +87,7 @@ func (n *simNode) instant(now time.Duration) replica.Instant {
 // start starts a new incarnation of a node. The others learn of it by the next gossip.
 func (w *world) start(name string) *simNode {
 	n := &simNode{
-		name: name, up: true, startedAt: w.now, index: len(w.boots),
+		name: name, up: true, startedAt: w.now, index: len(w.boots), copies: make([]heldCopy, w.cfg.slots),
 		clock: simClock{drift: (w.rng.Float64()*2 - 1) * w.cfg.drift, skew: w.spread(w.cfg.skew) + w.bootSkew},
 		self:  replica.Member{Boot: replica.Boot(w.rng.Uint64()&^0xff | uint64(len(w.boots)+1)), Name: name, Addr: name},
 	}
@@ -162,6 +164,10 @@ func (w *world) step(n *simNode, f func(replica.Instant, *replica.Effects)) {
 	w.checkClaims(n)
 	w.checkDone(n, fx.Done)
 	w.checkReplies(n, fx.Replies)
+	w.checkNextCrash(n, fx)
+	if w.hooks.onChecked != nil {
+		w.hooks.onChecked(n, fx)
+	}
 	for _, d := range fx.Done {
 		if p := w.requests.pending[d.Token]; p != nil && d.Result.Status == replica.StatusNotPrimary {
 			w.requests.referral = n.core.Claim(p.slot)
