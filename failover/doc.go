@@ -46,5 +46,6 @@
 //	status_*        events and figures for operators
 //
 // Start with the transcripts in testdata: a commit, a promotion, a hand-off, a healed partition and a power cut. Among the tests,
-// sim_* is a simulated cluster, check_* are its invariants, and replay_* runs it with seeded random faults.
+// sim_* is a simulated cluster, check_* are its invariants, replay_* runs it with seeded random faults, and search_* with short
+// scripts of faults that are aimed at single messages.
 package failover

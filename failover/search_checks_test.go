@@ -1,0 +1,256 @@
+package failover_test
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Besides the checks of every world, the search judges each answer against what earlier answers have shown.
+
+// These are the exceptions of chaos/check/CONTRACT.md with which the search accepts a wrong result.
+const (
+	excusedByCrashes   = "G1: as many crashes as copies"
+	excusedByAbsence   = "G1: the remaining copies are out of reach"
+	excusedByPartition = "G3, G4: the slot has two sides"
+	excusedBySkipping  = "P2: a backup that was not awaited takes over"
+)
+
+// searchChecks is the state of these checks.
+type searchChecks struct {
+	servedUnder map[slotReplica]uint64 // servedUnder is the epoch under which a node served at its last step, or zero.
+	referrals   map[slotReplica]referral
+	offers      map[slotReplica]offer
+	excuses     []string
+}
+
+// referral is the primary to which a stale replica sends its clients, and since when.
+type referral struct {
+	to replica.Boot
+	at time.Duration
+}
+
+// offer is the last offer of a stale replica, and when it began.
+type offer struct {
+	id uint64
+	at time.Duration
+}
+
+func (s *search) excuse(why string) {
+	if !slices.Contains(s.verdicts.excuses, why) {
+		s.verdicts.excuses = append(s.verdicts.excuses, why)
+	}
+}
+
+func (s *search) noteOffer(from *simNode, m replica.Message) {
+	if o, isOffer := m.(*replica.Offer); isOffer && s.verdicts.offers[slotReplica{o.Slot, from.self.Boot}].id != o.Transfer {
+		s.verdicts.offers[slotReplica{o.Slot, from.self.Boot}] = offer{o.Transfer, s.now}
+	}
+}
+
+// stepped judges the answers of a step, and sends clients to a node that has begun to serve, or to which a stale replica has begun to refer.
+func (s *search) stepped(n *simNode, fx *replica.Effects) {
+	if n.core.Alone() && s.check.strict {
+		s.survey()
+	}
+	for _, d := range fx.Done {
+		s.judge(n, d)
+	}
+	for _, r := range fx.Replies {
+		s.judge(n, asDone(r))
+	}
+	for slot := range uint32(s.cfg.slots) {
+		s.noteService(n, slot)
+		s.noteReferral(n, slot)
+	}
+}
+
+func (s *search) noteService(n *simNode, slot uint32) {
+	at, epoch := slotReplica{slot, n.self.Boot}, uint64(0)
+	if n.core.Role(slot) == replica.Primary && s.serves(n, slot) {
+		epoch = n.core.Epoch(slot)
+		s.checkPrimaries(n, slot)
+	}
+	if s.verdicts.servedUnder[at] == epoch {
+		return
+	}
+	s.verdicts.servedUnder[at] = epoch
+	if epoch == 0 {
+		s.tell("%s does not serve slot %d", n.name, slot)
+		return
+	}
+	s.tell("%s serves slot %d under epoch %d", n.name, slot, epoch)
+	s.greet(n, slot)
+}
+
+func (s *search) noteReferral(n *simNode, slot uint32) {
+	at, to := slotReplica{slot, n.self.Boot}, replica.Boot(0)
+	if n.core.Role(slot) == replica.Holder && n.core.Refers(slot) {
+		to = n.core.Claim(slot).Primary
+	}
+	if s.verdicts.referrals[at].to == to {
+		return
+	}
+	s.verdicts.referrals[at] = referral{to, s.now}
+	if s.isRunning(to) {
+		s.readAll(s.boots[to], slot)
+	}
+}
+
+// judge checks an answer against the facts that were known when its request arrived, and records those that it shows.
+func (s *search) judge(n *simNode, d replica.Done) {
+	p, r := s.requests.pending[d.Token], &d.Result
+	if p == nil || d.Answered || !answers(r.Status) {
+		return
+	}
+	key, shown, m := p.request.Key(), r.Session, p.request.Commit
+	switch {
+	case r.Status == replica.StatusDestroyed:
+		shown = &replica.Session{Ending: replica.LoggedOut}
+	case m != nil && r.Status == replica.StatusOK:
+		s.noteAcknowledgement(n, m, r.Copies)
+		return
+	case m != nil && r.Status == replica.StatusNotFound && key.ID == s.visitors.ids[p.slot][0]:
+		s.after(0, func() { s.writeOrCreate(n, p.slot, true) })
+	case m != nil:
+		return
+	}
+	for _, f := range s.visitors.sent {
+		wasKnown := f.knownAt != 0 && f.knownAt < p.arrived
+		switch {
+		case f.commit.Key != key:
+		case f.isIn(shown):
+			s.noteShown(n, f)
+		case f.commit.Destroy && shown == nil: // A missing session is logged out too.
+		case wasKnown:
+			s.checkMiss(n, f, p.arrived)
+		}
+	}
+}
+
+func (s *search) noteAcknowledgement(n *simNode, m *replica.Commit, copies int) {
+	for _, f := range slices.Backward(s.visitors.sent) {
+		if f.commit.Request == m.Request {
+			s.tellOf(f, "%s acknowledges %v, copies = %d", n.name, f, copies)
+			f.knownAt = cmp.Or(f.knownAt, s.now)
+			return
+		}
+	}
+}
+
+// noteShown records that a read has shown a fact. Reads see a commit only when it is as durable as it asked to be.
+func (s *search) noteShown(n *simNode, f *sentFact) {
+	if f.knownAt == 0 {
+		f.knownAt = s.now
+		s.tellOf(f, "%s shows %v", n.name, f)
+	}
+	copies := len(n.core.Claim(f.slot).Backups) + 1
+	if !s.awaitsAllBackups(f.commit) {
+		copies = 1
+	}
+	if f.margin < copies {
+		s.noteTold(n, f.fact, copies)
+	}
+}
+
+// claimSavedWithin is the longest time until a disk has the claim of an eviction. Until then it can have a commit without the claim under
+// which that was acknowledged, and may be left unread. P2 allows that.
+const claimSavedWithin = 60 * time.Millisecond
+
+// noteEnd records the facts that a node takes along when it ends.
+func (s *search) noteEnd(n *simNode) {
+	ranUntil := s.now
+	if n.pause.active || n.pause.lasted > 0 {
+		ranUntil = n.pause.since
+	}
+	for _, f := range s.visitors.sent {
+		mayBeUnsaved := !s.cfg.stores || ranUntil <= f.knownAt+claimSavedWithin
+		f.isTaken = f.isTaken || mayBeUnsaved && n.has(f.fact) && s.holders(f.fact) == 0
+	}
+}
+
+// checkMiss fails unless a fault excuses an answer that lacks a fact (G2, G4, G12).
+func (s *search) checkMiss(n *simNode, f *sentFact, arrived time.Duration) {
+	s.survey()
+	away := 0
+	for _, name := range s.up() {
+		other := s.nodes[name]
+		if other == n || !other.has(f.fact) {
+			continue
+		}
+		s.checkReferral(other, n, f, arrived)
+		pair := s.pair(n, other)
+		wasSkipped := !s.awaitsAllBackups(f.commit) && pair.troubledAt >= f.sentAt
+		if other.leaving || wasSkipped || pair.apartAt >= f.sentAt {
+			away++
+		}
+	}
+	switch {
+	case f.margin <= 0:
+		s.excuse(excusedByCrashes)
+	case f.margin <= away:
+		s.excuse(excusedByAbsence)
+	case !s.cfg.guard && s.wasDividedSince(f.slot, arrived):
+		s.excuse(excusedByPartition)
+	default:
+		s.fail("the answer of %s lacks %v", n.name, f)
+	}
+}
+
+// checkReferral fails if a stale replica that has a fact sent its clients to a primary whose answer lacks it, and nothing has come between
+// the two since the offer began (G12).
+func (s *search) checkReferral(stale, primary *simNode, f *sentFact, arrived time.Duration) {
+	at := slotReplica{f.slot, stale.self.Boot}
+	r := s.verdicts.referrals[at]
+	hasReferred := r.to == primary.self.Boot && r.at < arrived
+	isUndisturbed := s.pair(stale, primary).troubledAt < s.verdicts.offers[at].at
+	if hasReferred && isUndisturbed && f.margin > 0 && !s.cfg.guard {
+		s.fail("%s sends clients to %s, whose answer lacks %v", stale.name, primary.name, f)
+	}
+}
+
+// checkSurvival fails if a cluster that has settled lacks a fact (G1, G2, P2).
+func (s *search) checkSurvival() {
+	for _, f := range s.visitors.sent {
+		key := f.commit.Key
+		v := s.boots[s.nodes[s.up()[0]].core.Claim(f.slot).Primary].core.Newest(f.slot, key)
+		if f.knownAt == 0 || f.isIn(v) || f.commit.Destroy && v == nil {
+			continue
+		}
+		switch {
+		case f.margin > 0:
+			s.fail("%v is lost, although fewer nodes have failed than it had copies", f)
+		case f.stamp.IsZero(), s.wasTaken(f):
+			s.excuse(excusedByCrashes)
+		case s.cfg.stores && !s.awaitsAllBackups(f.commit):
+			s.excuse(excusedBySkipping)
+		default:
+			s.fail("%v is lost, although a copy has outlived every crash", f)
+		}
+	}
+}
+
+// wasTaken reports whether a crash has taken the last copy of a fact.
+func (s *search) wasTaken(f *sentFact) bool {
+	if f.commit.Destroy {
+		return f.isTaken || s.check.losses[f.commit.Key].isEndLost
+	}
+	return f.isTaken || s.check.isWriteLost(f.commit.Key, f.commit.Changes[0].Name, f.stamp)
+}
+
+// checkPrimaries fails if another node serves a slot that n serves (G3).
+func (s *search) checkPrimaries(n *simNode, slot uint32) {
+	for _, name := range s.up() {
+		other := s.nodes[name]
+		if other == n || other.pause.active || !s.serves(other, slot) {
+			continue
+		}
+		s.survey()
+		if s.cfg.guard || s.check.strict && !s.isDivided(slot) {
+			s.fail("%s and %s both serve slot %d", n.name, name, slot)
+		}
+		s.excuse(excusedByPartition)
+	}
+}
