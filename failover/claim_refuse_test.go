@@ -91,3 +91,15 @@ func TestPrimaryYieldsToALineageThatLivedOn(t *testing.T) {
 		t.Errorf("%s goes on under %s %v, below what others know", n.name, brief(got), got.Emptied)
 	}
 }
+
+// A claim names a node as a backup although that has no copy, as it does if a learner has given its snapshot up meanwhile.
+func TestNodeWithoutACopyDoesNotFollow(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1})
+	empty, claim := r.others[0], r.primary.core.Claim(r.slot)
+	claim.Epoch++
+	claim.Backups = []replica.Boot{empty.self.Boot}
+	empty.core.Receive(empty.instant(r.now), r.primary.self.Boot, &replica.Claims{Claims: []replica.Claim{claim}}, &replica.Effects{})
+	if !empty.core.Claim(r.slot).Same(claim) || empty.core.Role(r.slot) != replica.Absent {
+		t.Errorf("the node must adopt the claim, and must not count as its backup:\n%s", r.describe(r.slot))
+	}
+}

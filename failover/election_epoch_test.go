@@ -58,3 +58,24 @@ func (r *trial) addEarlierRelease() {
 		n.core.SetFeatures(feature.All &^ feature.EpochGaps)
 	}
 }
+
+// A crashes, and B is elected with the promise of C. B crashes too, and nobody has heard its claim. If that arrives late, it must not
+// outrank the claim of C.
+func TestClaimExceedsThePromisedEpochs(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 4, slots: 1, backups: 2, multipleDeaths: true})
+	first, second := r.backups[0], r.backups[1]
+	leads := func(n *simNode) bool { return n.core.Role(r.slot) == replica.Primary }
+	r.fate = func(from, _ *simNode, _ replica.Message) fate {
+		if from == first && leads(first) {
+			return drop
+		}
+		return pass
+	}
+	r.kill(r.primary.name, 100*time.Millisecond)
+	r.await("the first backup is elected", 2*time.Second, func() bool { return leads(first) })
+	r.kill(first.name, 100*time.Millisecond)
+	r.await("the second backup is elected", 3*time.Second, func() bool { return leads(second) })
+	if late, next := first.core.Claim(r.slot), second.core.Claim(r.slot); !next.Above(late) {
+		t.Errorf("%s outranks the later %s", brief(late), brief(next))
+	}
+}

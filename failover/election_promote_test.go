@@ -223,3 +223,18 @@ func TestKilledPrimaryIsReplacedAtOnce(t *testing.T) {
 		})
 	}
 }
+
+// Two candidates ask the same member, whose primary has left.
+func TestMemberPromisesASlotToOneCandidateAtATime(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 4, slots: 1, backups: 2})
+	member := r.others[0]
+	var fx replica.Effects
+	member.core.Receive(member.instant(r.now), r.primary.self.Boot, &replica.Leaving{}, &fx)
+	for i, want := range []replica.Verdict{replica.Promised, replica.Busy} {
+		ask := &replica.Ask{Round: 7, Slots: []replica.AskedSlot{{Slot: r.slot, Known: member.core.Claim(r.slot)}}}
+		member.core.Receive(member.instant(r.now), r.backups[i].self.Boot, ask, &fx)
+		if got := fx.Send[len(fx.Send)-1].Msg.(*replica.Answer).Slots[0].Verdict; got != want {
+			t.Errorf("candidate %d: got the verdict %d, want %d", i, got, want)
+		}
+	}
+}
