@@ -236,7 +236,7 @@ func (w *world) noteCopy(n *simNode, slot uint32) {
 // node that needs the memory or is set aside.
 func (w *world) checkDrop(n *simNode, slot uint32) {
 	w.note("%s drops its copy of slot %d", n.name, slot)
-	needsMemory := w.cfg.stores && w.cfg.cold || !n.core.HasAmpleMemory()
+	needsMemory := w.cfg.stores && w.cfg.cold || n.core.HasMemoryLimit()
 	mayDrop := needsMemory || n.core.IsSetAside()
 	for _, f := range w.currentFacts(slot) {
 		holders := w.holders(f)
