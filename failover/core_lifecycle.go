@@ -62,13 +62,11 @@ func (c *Core) Ready(now replica.Instant) (ready bool, reason string) {
 	return true, ""
 }
 
-// resetAfterStall discards what a stall has made unreliable. The node drops its leases and must renew them before it serves,
-// and every member's silence is counted from now.
+// resetAfterStall counts every member's silence from now, because the node could not hear them during its stall. Its leases need no reset:
+// they count from the sending of a heartbeat, on the clock that has shown the stall.
 func (c *Core) resetAfterStall(now replica.Instant) {
-	c.lifecycle.stalledAt, c.fencing.unbackedUntil = now.Mono, 0
-	c.guard.leasedUntil = min(c.guard.leasedUntil, now.Mono)
+	c.lifecycle.stalledAt = now.Mono
 	for _, p := range c.peers {
-		p.lease.heldFrom, p.heartbeats.sentAt = 0, 0
-		p.heardAt = now.Mono
+		p.heardAt, p.heartbeats.sentAt = now.Mono, 0
 	}
 }

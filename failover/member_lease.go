@@ -18,12 +18,7 @@ type fencing struct {
 
 // holdsLease reports whether this node may serve under its claim: every backup grants it a lease that still holds. A
 // slot without backups needs the lease of the other members, if there are any. Under the guard policy every slot needs a majority too.
-//
-// A stalled node holds no lease until the next tick has called resetAfterStall.
 func (c *Core) holdsLease(now replica.Instant, claim replica.Claim) bool {
-	if c.stalled(now) {
-		return false
-	}
 	for _, b := range claim.Backups {
 		if !c.holdsLeaseFrom(now, b) {
 			return false
@@ -44,7 +39,8 @@ func (c *Core) holdsLeaseFrom(now replica.Instant, b replica.Boot) bool {
 // once other members have had the time to be heard.
 func (c *Core) alone(now replica.Instant) bool {
 	matters := func(b replica.Boot) bool { return !c.isBystander(now, b) }
-	return !slices.ContainsFunc(c.alive, matters) && (c.lifecycle.stalledAt == 0 || now.Mono-c.lifecycle.stalledAt > c.cfg.suspectAfter())
+	hasJustStalled := c.stalled(now) || c.lifecycle.stalledAt != 0 && now.Mono-c.lifecycle.stalledAt <= c.cfg.suspectAfter()
+	return !hasJustStalled && !slices.ContainsFunc(c.alive, matters)
 }
 
 // renewUnbackedLease renews the lease for slots without backups. While it holds, any member can extend it. Once it has

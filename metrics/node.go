@@ -98,7 +98,7 @@ var values = []value{
 	counter("restored_copies_total", "Slot copies that this node re-replicated.", func(m *node.Metrics) float64 { return float64(m.Restored) }),
 	counter("received_handoffs_total", "Slots handed over to this node.", func(m *node.Metrics) float64 { return float64(m.HandedOver) }),
 	counter("unsent_packets_total", "Packets that the operating system refused to send; they count as lost.", func(m *node.Metrics) float64 { return float64(m.Status.Unsent.Packets) }),
-	counter("process_pauses_total", "Process stalls long enough that the node dropped its leases.", func(m *node.Metrics) float64 { return float64(m.Pauses) }),
+	counter("process_pauses_total", "Process stalls of at least half a lease.", func(m *node.Metrics) float64 { return float64(m.Pauses) }),
 	counter("process_paused_seconds_total", "Lower bound of the total duration of process stalls.", func(m *node.Metrics) float64 { return m.Paused.Seconds() }),
 	counter("fenced_total", "Slots that this node lost to a higher epoch while it served them.", func(m *node.Metrics) float64 { return float64(m.Fenced) }),
 }

@@ -35,8 +35,7 @@ type Metrics struct {
 	Differed                                             uint64 // Differed counts the replicas on this node that were found to diverge.
 	Expired                                              uint64 // Expired counts the sessions that expired.
 
-	// Pauses counts the process stalls that were long enough to make the node drop its leases. Paused is a lower bound on their total
-	// duration.
+	// Pauses counts the process stalls of at least half a lease. Paused is a lower bound on their total duration.
 	Pauses uint64
 	Paused time.Duration
 

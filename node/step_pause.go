@@ -10,7 +10,7 @@ import (
 // pauseLogEvery is the least time between two log lines about pauses, unless the second is twice as long as the first.
 const pauseLogEvery = 10 * time.Second
 
-// ownPauses counts the stalls of this process that were long enough to make it drop its leases.
+// ownPauses counts the stalls of this process that lasted for at least half a lease.
 type ownPauses struct {
 	count    uint64
 	total    time.Duration // total is the sum of the stalls' lower bounds.
