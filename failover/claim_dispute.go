@@ -11,7 +11,7 @@ import (
 //
 // The node forwards the claim to that primary, which tells every member once it has stepped down. Clients that were
 // redirected earlier would miss sessions that were acknowledged on this side. A claim that restarts the slot as empty is
-// deferred while any replica is alive, because it will be outranked. The wait lasts LostAfter at most.
+// deferred while any replica is alive, because it will be outranked. The wait lasts deferClaimFor at most.
 func (c *Core) defersClaim(now replica.Instant, s *slot, from replica.Boot, claim replica.Claim) bool {
 	known := s.claim
 	role := s.data.Role()

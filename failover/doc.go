@@ -30,6 +30,7 @@
 // # Files
 //
 //	core*, config*  the Core: dispatch of messages, ticks and scans, per-slot state
+//	timers          every timeout and interval, by name
 //	member*         membership, heartbeats, leases, the failure detector, outages, clock checks, leaving
 //	bootstrap       the vote that forms a cluster
 //	plan*           the choice of each slot's next action, and the limits on it

@@ -1,7 +1,6 @@
 package failover
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -90,12 +89,6 @@ func (c *Core) mayHoldCopy(b replica.Boot) bool {
 	return c.guardActive() && b != c.Self() && c.isVoter(b)
 }
 
-// giveUpAfter is how long a slot waits for replicas that are out of reach.
-func (c *Core) giveUpAfter() time.Duration {
-	const forever = 100 * 365 * 24 * time.Hour // forever is still far from an overflow.
-	return max(cmp.Or(c.cfg.GiveUpAfter, forever), c.cfg.LostAfter)
-}
-
 // awaitsReplica reports whether a slot without a live replica must stay closed for now. answered says which members have
 // reported their copies. Any voter may be a former replica that has the only remaining copy.
 //
@@ -106,7 +99,7 @@ func (c *Core) awaitsReplica(now replica.Instant, s *slot, answered func(replica
 	mayReturn := func(b replica.Boot) bool { return isSilent(b) || c.awaitsStore(b, &s.claim) }
 	mayHaveLeftover := func(v replica.Member) bool { return isSilent(v.Boot) && !c.hasEnded(v) }
 	return (slices.ContainsFunc(s.claim.Replicas(), mayReturn) || slices.ContainsFunc(c.guard.roster.voters, mayHaveLeftover)) &&
-		(s.lostSince == 0 || now.Mono-s.lostSince <= c.giveUpAfter())
+		(s.lostSince == 0 || now.Mono-s.lostSince <= c.cfg.guardGivesUpAfter())
 }
 
 // awaitsStore reports whether the guard policy waits for the disk of a failed replica. It does only if an operator can end that wait by
@@ -117,7 +110,7 @@ func (c *Core) awaitsStore(b replica.Boot, claim *replica.Claim) bool {
 
 // awaitedBy returns the names of the members that a slot without a live replica is waiting for under the guard policy.
 func (c *Core) awaitedBy(now replica.Instant, s *slot) (names []string) {
-	if !c.guardActive() || s.lostSince == 0 || now.Mono-s.lostSince > c.giveUpAfter() {
+	if !c.guardActive() || s.lostSince == 0 || now.Mono-s.lostSince > c.cfg.guardGivesUpAfter() {
 		return nil
 	}
 	for _, b := range s.claim.Replicas() {
@@ -162,7 +155,7 @@ func (c *Core) remembered() []string {
 // guardAllowsBootstrap reports whether the members that have met may bootstrap the cluster, or choose its first roster. now is an Instant.Mono.
 func (c *Core) guardAllowsBootstrap(now time.Duration) bool {
 	absent := len(c.absentAtBootstrap())
-	givesUpOnMinority := absent < c.aliveMembers() && now-c.bootstrap.startedAt > c.giveUpAfter()
+	givesUpOnMinority := absent < c.aliveMembers() && now-c.bootstrap.startedAt > c.cfg.guardGivesUpAfter()
 	return c.aliveMembers() >= c.cfg.MinMembers && (absent == 0 || givesUpOnMinority)
 }
 
@@ -175,7 +168,7 @@ func (c *Core) Refusal(now replica.Instant, slot uint32) string {
 	if why := c.CutOff(now); why != "" {
 		return why
 	}
-	if s := &c.slots[slot]; s.lostSince != 0 && now.Mono-s.lostSince > 2*c.cfg.Lease {
+	if s := &c.slots[slot]; s.lostSince != 0 && now.Mono-s.lostSince > c.cfg.refuseAfter() {
 		if names := c.awaitedBy(now, s); len(names) > 0 {
 			return fmt.Sprintf("guard: the session's replicas are out of reach (%s)", strings.Join(names, ", "))
 		}
@@ -198,7 +191,7 @@ func (c *Core) CutOff(now replica.Instant) string {
 func (c *Core) whyCutOff(now replica.Instant) string {
 	g := &c.guard
 	since := max(g.leasedUntil, c.lifecycle.stalledAt+c.cfg.Lease, c.lifecycle.joinedAt+c.cfg.Lease, c.bootstrap.startedAt+c.cfg.Lease)
-	if c.hasMajority(now) || now.Mono-since < 2*c.cfg.Lease || c.lifecycle.leaving {
+	if c.hasMajority(now) || now.Mono-since < c.cfg.refuseAfter() || c.lifecycle.leaving {
 		return ""
 	}
 	absent := c.absentAtBootstrap()

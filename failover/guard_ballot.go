@@ -70,7 +70,7 @@ func (c *Core) mayExtend(s *slot) bool {
 // needsBallot reports whether the primary must be elected again: its term has no epochs left, or no quorum has confirmed its claim.
 func (c *Core) needsBallot(s *slot) bool {
 	if s.data.Withheld() {
-		return c.schedule.scannedAt-s.claimLearnedAt > c.cfg.Lease
+		return c.schedule.scannedAt-s.claimLearnedAt > c.cfg.answerWithin()
 	}
 	return !c.mayExtend(s) && !s.data.Surrendered()
 }
@@ -102,7 +102,7 @@ func (c *Core) askToConfirm(now replica.Instant, fx *replica.Effects) {
 		if !c.guardActive() {
 			s.data.Release(fx)
 		}
-		if s.data.Withheld() && now.Mono-s.ballot.askedAt >= c.cfg.Lease/8 {
+		if s.data.Withheld() && now.Mono-s.ballot.askedAt >= c.cfg.confirmAgainAfter() {
 			s.ballot.askedAt = now.Mono
 			if asks[s.claim.Epoch] == nil {
 				asks[s.claim.Epoch] = &replica.Ask{Round: confirmRound, Roster: s.ballot.roster, Ballot: s.claim.Epoch}

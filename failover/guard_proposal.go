@@ -25,7 +25,7 @@ func (c *Core) propose(now replica.Instant, voters []replica.Member, fx *replica
 	if !c.choosesRoster(reaches) || isIncompleteFirst {
 		return
 	}
-	r.proposeAt = now.Mono + c.jitter(c.cfg.Lease)
+	r.proposeAt = now.Mono + c.jitter(c.cfg.retryAfter())
 	r.proposal = &proposal{Roster: replica.Roster{
 		Step: replica.RosterPrepare, Version: r.version, Ballot: c.nextUnique(r.promised), Next: c.nextUnique(r.version), Voters: voters,
 	}}

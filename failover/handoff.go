@@ -18,9 +18,6 @@ type handOff struct {
 	offeredAt time.Duration // offeredAt is the time of the last offer, or zero.
 }
 
-// offerHandOffAgain is the time without a claim after which a hand-off is offered again.
-const offerHandOffAgain = 50 * time.Millisecond
-
 // beginHandOff stops serving a slot, and offers it in the same step if no commit is pending.
 func (c *Core) beginHandOff(now replica.Instant, a action, fx *replica.Effects) {
 	c.slots[a.slot].data.Surrender()
@@ -69,7 +66,7 @@ func (c *Core) tickHandOffs(now replica.Instant, fx *replica.Effects) {
 	for i := range c.handOffs {
 		h := &c.handOffs[i]
 		s := &c.slots[h.slot]
-		switch late := c.suspect(now, h.to) || c.declines(h.to) || now.Mono-h.startedAt > c.cfg.Lease; {
+		switch late := c.suspect(now, h.to) || c.declines(h.to) || now.Mono-h.startedAt > c.cfg.answerWithin(); {
 		case !late:
 			c.offerHandOff(now, h, fx)
 		case h.offeredAt == 0:
@@ -93,7 +90,7 @@ func (c *Core) tickHandOffs(now replica.Instant, fx *replica.Effects) {
 // the receiver drains, the slot has another preferred primary anyway.
 func (c *Core) retryDelay(h *handOff) time.Duration {
 	if h.cause == forDrain || c.declines(h.to) {
-		return c.jitter(c.cfg.Lease)
+		return c.jitter(c.cfg.retryAfter())
 	}
 	return c.jitter(c.cfg.Settle)
 }
@@ -138,7 +135,7 @@ func (c *Core) receiveHandOff(now replica.Instant, from replica.Boot, m *replica
 	s.data.TakeAccesses(now, m.Accesses)
 	s.data.TakeLocks(now, m.Locks)
 	if preferred, _ := c.preferredReplicas(m.Slot); len(preferred) > 0 && preferred[0] == from { // the sender is draining, and gossip has not told this node yet
-		s.placement.moveNotBefore = now.Mono + c.cfg.Lease
+		s.placement.moveNotBefore = now.Mono + c.cfg.retryAfter()
 	}
 	report(fx, EventMoved, next, from, 1)
 }

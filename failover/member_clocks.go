@@ -29,9 +29,6 @@ const (
 
 var clockEvents = [...]replica.EventKind{EventClockRight, EventClockDisputed, EventClockOff}
 
-// clockHold is how long clocks must differ, or agree again, before the state changes.
-const clockHold = 500 * time.Millisecond
-
 // clocks is the state of the clock check.
 type clocks struct {
 	state       ClockState
@@ -83,7 +80,7 @@ func (c *Core) readClock(now replica.Instant, p *peer, m *replica.HeartbeatReply
 func (c *Core) recentReadings(now replica.Instant) []reading {
 	all := slices.Grow(c.clocks.readings[:0], len(c.alive)+1)
 	for _, b := range c.alive {
-		if r := c.peers[b].clock.reading; r.readAt != 0 && now.Mono-r.readAt <= 2*c.cfg.suspectAfter() {
+		if r := c.peers[b].clock.reading; r.readAt != 0 && now.Mono-r.readAt <= c.cfg.clockReadingFor() {
 			all = append(all, r)
 		}
 	}

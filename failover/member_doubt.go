@@ -21,12 +21,6 @@ const (
 	EventExpiryResumed   replica.EventKind = "expiry has resumed"
 )
 
-const (
-	doubtMax = 5 * time.Minute
-	// refuseMax bounds the part of a doubt about the node's copy in which requests for overdue sessions are refused.
-	refuseMax = time.Minute
-)
-
 // doubts holds the causes of a node's doubt. Its times are Instant.Mono.
 type doubts struct {
 	// unheard has the members that have not confirmed this node's slots since it was paused.
@@ -94,9 +88,9 @@ func (c *Core) tickDoubt(now replica.Instant, fx *replica.Effects) {
 	} else if d.minoritySince == 0 {
 		d.minoritySince = now.Mono
 	}
-	d.refusing.set(refuses, now.Mono+2*compareAfter)
+	d.refusing.set(refuses, now.Mono+refusalLingersFor)
 	isNewMinority := d.minoritySince != 0 && now.Mono-d.minoritySince < doubtMax
-	d.postponing.set(len(d.unheard) > 0 || isNewMinority, now.Mono+2*max(c.cfg.LostAfter, c.cfg.Lease))
+	d.postponing.set(len(d.unheard) > 0 || isNewMinority, now.Mono+c.cfg.doubtLingersFor())
 
 	level := replica.NoDoubt
 	lacksTime := !c.time.isConfirmed && now.Mono-c.lifecycle.joinedAt < doubtMax
@@ -130,7 +124,7 @@ func (c *Core) reportDoubt(now replica.Instant, level replica.Doubt, fx *replica
 		d.since, d.isReported = 0, false
 	case d.since == 0:
 		d.since = now.Mono
-	case !d.isReported && now.Mono-d.since > 4*max(c.cfg.LostAfter, c.cfg.Lease):
+	case !d.isReported && now.Mono-d.since > c.cfg.reportDoubtAfter():
 		d.isReported = true
 		report(fx, EventExpiryPostponed, replica.Claim{}, 0, 1)
 	}

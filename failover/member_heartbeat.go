@@ -67,9 +67,6 @@ func (c *Core) sendFirst(now replica.Instant, to replica.Boot, m *replica.Heartb
 	fx.Send = append(fx.Send, replica.Envelope{To: to, Msg: m, Unsure: true})
 }
 
-// watchLossFor is how long after a lost heartbeat an idle node keeps planning repeats for that member.
-const watchLossFor = time.Minute
-
 // repeatsMax is how often a heartbeat without an answer is repeated before the next one is due.
 const repeatsMax = 3
 
@@ -83,7 +80,7 @@ func (c *Core) repeatAt(p *peer) time.Duration {
 	if h.answered >= h.sentAt || h.repeats == repeatsMax {
 		return never
 	}
-	return h.sentAt + time.Duration(h.repeats+1)*max(c.cfg.Lease/10, 2*p.clock.reading.roundTrip)
+	return h.sentAt + time.Duration(h.repeats+1)*max(c.cfg.repeatAfter(), 2*p.clock.reading.roundTrip)
 }
 
 // planRepeats schedules the next repeat. Call it after heartbeats were sent or answered. An idle node has no other ticks, and
@@ -140,7 +137,7 @@ func (c *Core) receiveHeartbeatReply(now replica.Instant, from replica.Boot, m *
 	p.heartbeats.repliedAt = now.Mono
 	if m.Sent <= now.Mono {
 		p.heartbeats.answered = max(p.heartbeats.answered, m.Sent)
-		if now.Mono-m.Sent > c.cfg.Lease/4 {
+		if now.Mono-m.Sent > c.cfg.promptWithin() {
 			p.heartbeats.lateAt = now.Mono
 		}
 		c.noteRoundTrip(now, p, now.Mono-m.Sent)
@@ -164,14 +161,6 @@ func (c *Core) receiveHeartbeatReply(now replica.Instant, from replica.Boot, m *
 	}
 	c.compareClaims(now, from, m.Digest, fx)
 }
-
-// compareAfter is how long a member's digest of claims may show the same difference before all its claims are requested: new
-// claims may still be in flight. While slots move all over the cluster the difference keeps changing, and a lost claim may go
-// unnoticed for compareAtLatest.
-const (
-	compareAfter    = 250 * time.Millisecond
-	compareAtLatest = 4 * time.Second
-)
 
 // compareClaims requests a member's claims if its digest shows that some must have been lost.
 func (c *Core) compareClaims(now replica.Instant, from replica.Boot, digest uint64, fx *replica.Effects) {

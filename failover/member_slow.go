@@ -10,13 +10,10 @@ import (
 // A member behind a slow link is never silent, but its leases have expired, or nearly so, when they arrive. Waiting for them would stop
 // slots for as long as the link is slow, although a link that is cut stops none.
 
-// slowLeases is for how many leases every answer of a member must have been late before its lease is no longer awaited.
-const slowLeases = 10
-
 // noteRoundTrip records whether an answer came too late to continue the lease of the heartbeat before.
 func (c *Core) noteRoundTrip(now replica.Instant, p *peer, roundTrip time.Duration) {
 	switch h := &p.heartbeats; {
-	case roundTrip <= c.cfg.Lease*2/3:
+	case roundTrip <= c.cfg.usefulWithin():
 		h.slowSince = 0
 	case h.slowSince == 0:
 		h.slowSince = now.Mono
@@ -33,7 +30,7 @@ func (p *peer) slowFor() time.Duration {
 
 // grantsTooLate reports whether a member grants this node leases, but only such as are of no use.
 func (c *Core) grantsTooLate(now replica.Instant, b replica.Boot) bool {
-	p, limit := c.peers[b], slowLeases*c.cfg.Lease
+	p, limit := c.peers[b], c.cfg.slowMemberAfter()
 	return p.slowFor() > limit && p.lease.heldFrom != 0 && now.Mono-p.lease.heldFrom < limit
 }
 
@@ -42,9 +39,6 @@ func (c *Core) grantsTooLate(now replica.Instant, b replica.Boot) bool {
 func (c *Core) isBystander(now replica.Instant, b replica.Boot) bool {
 	return c.grantsTooLate(now, b) && c.claims.led[b] == 0 && c.watch.backups[b] == 0
 }
-
-// slowLinkAfter is longer than it takes to set aside a member whose links are all slow.
-const slowLinkAfter = 7 * time.Second
 
 // isBehindSlowLink reports whether a member is the only slow one of several, so that this node keeps its slots away from it, as if their
 // link were cut. If more are slow, this node or its zone may be the ill one, and must not collect all copies.

@@ -21,13 +21,6 @@ const (
 	EventTimeChanged replica.EventKind = "time was changed"
 )
 
-const (
-	// jumpWait is how long a jump must last to count as a correction.
-	jumpWait = time.Minute
-	// formerTimeFor is how long requests may still carry deadlines of the time before a correction.
-	formerTimeFor = 5 * time.Second
-)
-
 // timekeeper holds the node's time.
 type timekeeper struct {
 	// offset is the node's time, as a clockOffset.
@@ -116,7 +109,6 @@ func (c *Core) changeTime(now replica.Instant, jump time.Duration) {
 
 // earliestClock returns the earliest machine clock that is not behind the timestamps on this node's disk, or else the latest one.
 func (c *Core) earliestClock(machine replica.Instant, readings []reading) time.Duration {
-	const margin = 10 * time.Second // margin allows for timestamps that are a few seconds ahead after a restart.
 	saved, all := replica.Instant{Mono: machine.Mono}, []time.Duration{clockOffset(machine)}
 	if c.cfg.Stored != nil {
 		for _, held := range c.cfg.Stored.Copies {
@@ -127,7 +119,7 @@ func (c *Core) earliestClock(machine replica.Instant, readings []reading) time.D
 		all = append(all, r.offset)
 	}
 	slices.Sort(all)
-	i, _ := slices.BinarySearch(all, clockOffset(saved)-margin)
+	i, _ := slices.BinarySearch(all, clockOffset(saved)-stampsAheadMax)
 	return all[min(i, len(all)-1)]
 }
 

@@ -52,7 +52,7 @@ func (w *watch) count(self replica.Boot, claim replica.Claim, delta int) {
 }
 
 // alert makes the node watch all members from its next tick on, for longer than an election or a promise lasts.
-func (c *Core) alert(now replica.Instant) { c.watch.alertUntil = now.Mono + 4*c.cfg.Lease }
+func (c *Core) alert(now replica.Instant) { c.watch.alertUntil = now.Mono + c.cfg.alertFor() }
 
 func (c *Core) onAlert(now replica.Instant) bool { return now.Mono < c.watch.alertUntil }
 

@@ -43,12 +43,12 @@ func (c *Core) incarnationOf(name string) replica.Boot {
 }
 
 // placementIsKnown reports whether the node knows enough members to claim new slots: as many as bootstrap expects, or all
-// that have appeared within LostAfter.
+// that have appeared within meetWithin.
 func (c *Core) placementIsKnown(now replica.Instant) bool {
 	if len(c.preferred.Members()) != c.ringMembers() {
 		return false // the table for the current members is still being computed
 	}
-	return c.aliveMembers() >= c.cfg.Expect || now.Mono-c.lifecycle.joinedAt > c.cfg.LostAfter
+	return c.aliveMembers() >= c.cfg.Expect || now.Mono-c.lifecycle.joinedAt > c.cfg.meetWithin()
 }
 
 // isWellPlaced reports whether a slot is on its preferred replicas. The answer holds until its claim or placementVersion changes.

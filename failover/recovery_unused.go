@@ -7,12 +7,6 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// keepUnusedFor is how long the disk keeps a slot that the node no longer holds, once the slot is fully replicated elsewhere.
-const keepUnusedFor = time.Minute
-
-// catchUpWithin is how long a store that was late must answer in time before it counts as having everything again.
-const catchUpWithin = 10 * time.Second
-
 // dropUnusedCopy deletes a slot from disk once the node has not held it, and it has been fully replicated elsewhere, for
 // keepUnusedFor, and another disk has it.
 func (c *Core) dropUnusedCopy(now replica.Instant, s *slot, fx *replica.Effects) {

@@ -1,10 +1,6 @@
 package failover
 
-import (
-	"time"
-
-	"github.com/sessnode/sessnode/replica"
-)
+import "github.com/sessnode/sessnode/replica"
 
 // consume answers a consumer group's request for events from all slots that this node serves.
 func (c *Core) consume(now replica.Instant, t replica.Token, l *replica.List, fx *replica.Effects) {
@@ -41,9 +37,6 @@ func (c *Core) consume(now replica.Instant, t replica.Token, l *replica.List, fx
 	}
 	fx.Done = append(fx.Done, replica.Done{Token: t, Result: replica.Result{Slots: served, Consumed: &consumer.Answer}})
 }
-
-// groupWaitsFor is how long a refused consumer counts as waiting. It asks several times a second.
-const groupWaitsFor = 10 * time.Second
 
 // GroupWaits reports whether a consumer has lately been refused because a member's release has no events.
 func (c *Core) GroupWaits(now replica.Instant) bool {

@@ -18,16 +18,12 @@ type request struct {
 // waitingMax bounds the requests that wait for one slot. Further ones are refused, for the client to retry.
 const waitingMax = 1024
 
-// roomWait is how long a request waits for memory before its client has to send it again, and loses its place. It is less than the time for
-// which a node waits for the answer to a forwarded request.
-const roomWait = 1500 * time.Millisecond
-
 // holdBackRequest queues a request, in place of answering it with st, if the obstacle is brief: a hand-off, a read repair
 // after a partition, a read from disk, or memory being freed. A request waits for at most one lease, or roomWait for memory.
 // It reports whether the request was queued.
 func (c *Core) holdBackRequest(now replica.Instant, slot uint32, st replica.Status, q request, fx *replica.Effects) bool {
 	s := &c.slots[slot]
-	wait := c.cfg.Lease
+	wait := c.cfg.holdRequestFor()
 	hasWaitedEnough := q.waitUntil != 0 && now.Mono >= q.waitUntil
 	switch {
 	case hasWaitedEnough, len(s.waiting) >= waitingMax, c.lifecycle.quiescing, c.lifecycle.leaving:
@@ -55,20 +51,20 @@ func (c *Core) holdBackRequest(now replica.Instant, slot uint32, st replica.Stat
 func (c *Core) prepareRequest(now replica.Instant, s *slot, q request, fx *replica.Effects) time.Duration {
 	isMerged := s.repairSession(now, q, fx)
 	if !isMerged {
-		return c.cfg.Lease
+		return c.cfg.holdRequestFor()
 	}
 	awaitsAck := s.data.MayBeAnswered(q.Request, q.head, fx)
 	if awaitsAck {
-		return c.cfg.Lease
+		return c.cfg.holdRequestFor()
 	}
 	isAtHand := s.data.AtHand(now, q.Request, fx)
 	switch {
 	case isAtHand:
 		return 0
 	case c.memory.Short():
-		return max(c.cfg.Lease, roomWait)
+		return max(c.cfg.holdRequestFor(), roomWait)
 	}
-	return c.cfg.Lease
+	return c.cfg.holdRequestFor()
 }
 
 // listAwaitsMerge reports whether a list would miss sessions that a stale replica is still offering. l may be nil.

@@ -19,7 +19,7 @@ func (c *Core) Relay(now replica.Instant, slot uint32) replica.Boot {
 		return 0
 	}
 	brokenFor := max(p.silence(now), p.unanswered(now)) // A primary that does not hear this node may still be heard by it.
-	if brokenFor < 3*c.cfg.Lease {
+	if brokenFor < c.cfg.relayAfter() {
 		return 0
 	}
 	isReached := func(b replica.Boot) bool { return b != c.Self() && b != claim.Primary && !c.suspect(now, b) }

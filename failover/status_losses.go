@@ -14,12 +14,8 @@ import (
 // one, or A and B offer their copies to its primary. No session is lost either way. But if A and B return as new processes without their
 // disks, the report stands.
 
-const (
-	// reviewLossesEvery is the interval at which a node looks for losses that have proved harmless.
-	reviewLossesEvery = 500 * time.Millisecond
-	// lossesPerSlot bounds the losses that a node remembers, on average over the slots. The oldest is dropped first.
-	lossesPerSlot = 4
-)
+// lossesPerSlot bounds the losses that a node remembers, on average over the slots. The oldest is dropped first.
+const lossesPerSlot = 4
 
 // losses has the reports that stand, oldest first.
 type losses struct {
@@ -128,6 +124,6 @@ func (c *Core) isHarmless(l loss) bool {
 	s := &c.slots[l.slot]
 	current := s.claim.Emptied
 	isOutranked := !slices.Equal(current[:min(len(current), len(l.emptied))], l.emptied)
-	isMerged := l.backFor > 2*c.cfg.LostAfter && !s.data.Reuniting()
+	isMerged := l.backFor > c.cfg.reuniteWithin() && !s.data.Reuniting()
 	return isOutranked || isMerged
 }

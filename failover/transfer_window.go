@@ -17,8 +17,6 @@ const (
 	windowMaxBytes = 16 << 20
 	// queueDelayMax is how much longer than two round trips an answer may take before the window shrinks, as in LEDBAT (RFC 6817).
 	queueDelayMax = 50 * time.Millisecond
-	// probeAfter is how long a member may answer no chunk before one is sent again. That time doubles with each further attempt.
-	probeAfter = 500 * time.Millisecond
 )
 
 // window limits the chunks that are on their way to one member, and tells the lost ones from the queued ones.
