@@ -12,12 +12,21 @@ import (
 
 // noteRoundTrip records whether an answer came too late to continue the lease of the heartbeat before.
 func (c *Core) noteRoundTrip(now replica.Instant, p *peer, roundTrip time.Duration) {
-	switch h := &p.heartbeats; {
+	h := &p.heartbeats
+	h.wasSlowBefore = h.slowSince != 0
+	switch {
 	case roundTrip <= c.cfg.usefulWithin():
 		h.slowSince = 0
 	case h.slowSince == 0:
 		h.slowSince = now.Mono
 	}
+}
+
+// AnswersLate reports whether the last two answers of an incarnation have both come too late to continue its lease. One alone delays requests
+// only for a moment.
+func (c *Core) AnswersLate(b replica.Boot) bool {
+	p := c.peers[b]
+	return p != nil && p.heartbeats.slowSince != 0 && p.heartbeats.wasSlowBefore
 }
 
 // slowFor returns for how long all answers of a peer have been late.

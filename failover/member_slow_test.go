@@ -52,3 +52,20 @@ func TestLongLeaseWaitsForASlowLearner(t *testing.T) {
 		w.run(time.Second)
 	}
 }
+
+func TestMemberAnswersLateOnlyAfterTwoLateAnswersInARow(t *testing.T) {
+	const member, onTime, late = 2, 190 * time.Millisecond, 220 * time.Millisecond
+	c := newCore(t, nil)
+	now := at(time.Hour)
+	c.SetMembers(now, []replica.Member{{Boot: member, Name: "other"}})
+	for i, answer := range []struct {
+		roundTrip time.Duration
+		want      bool
+	}{{onTime, false}, {onTime, false}, {late, false}, {onTime, false}, {late, false}, {late, true}, {late, true}, {onTime, false}} {
+		now.Mono += time.Second
+		c.Receive(now, member, &replica.HeartbeatReply{Sent: now.Mono - answer.roundTrip}, &replica.Effects{})
+		if got := c.AnswersLate(member); got != answer.want {
+			t.Errorf("after answer %d: got %t, want %t", i, got, answer.want)
+		}
+	}
+}

@@ -45,8 +45,7 @@ func TestWitness(t *testing.T) {
 				for range s.seconds {
 					now += time.Second
 					for _, name := range s.late {
-						w.NoteReply(now, name, lease, lease)
-						w.NoteReply(now+lease, name, lease, lease)
+						w.NoteLapse(now+lease, name)
 					}
 					got = w.Blame(now + lease)
 				}
@@ -58,27 +57,6 @@ func TestWitness(t *testing.T) {
 				t.Errorf("got the blame %d, want %d for %q", got, want, test.want)
 			}
 		})
-	}
-}
-
-func TestDistantMemberIsNotBlamed(t *testing.T) {
-	var w aside.Witness
-	for now := time.Second; now < time.Minute; now += time.Second {
-		w.NoteReply(now, "a", 190*time.Millisecond, lease)
-		if got := w.Blame(now); got != 0 {
-			t.Fatalf("blamed after %v", now)
-		}
-	}
-}
-
-func TestSingleLateAnswersAreNoLapses(t *testing.T) {
-	var w aside.Witness
-	for now := time.Second; now < time.Minute; now += time.Second {
-		w.NoteReply(now, "a", 220*time.Millisecond, lease)
-		w.NoteReply(now, "a", 190*time.Millisecond, lease)
-		if got := w.Blame(now); got != 0 {
-			t.Fatalf("blamed after %v", now)
-		}
 	}
 }
 

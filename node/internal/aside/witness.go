@@ -3,7 +3,6 @@ package aside
 import (
 	"hash/crc32"
 	"math/bits"
-	"slices"
 	"time"
 )
 
@@ -18,8 +17,6 @@ const (
 	recentSeconds = 8
 	// probation is how long a member must have been back without a lapse before another may be blamed. By then it has slots again.
 	probation = 15 * time.Second
-	// wereLateMax bounds Witness.wereLate, which would otherwise keep the members that have gone.
-	wereLateMax = 128
 )
 
 // Blame identifies a blamed member in gossip, whose metadata has no room for a second name. Zero means nobody.
@@ -33,9 +30,7 @@ func BlameOf(name string) Blame { return Blame(max(crc32.ChecksumIEEE([]byte(nam
 type Witness struct {
 	// lapses is keyed by name, so that it outlasts a member's restart. Blame removes the members that have had no lapse for a minute.
 	lapses map[string]lapses
-	// wereLate names the members whose last answer was late, oldest first.
-	wereLate []string
-	blamed   string
+	blamed string
 	// lastBlamed is the only member that may be blamed, until it has passed its probation or no member is unreliable. If requests
 	// overload a node, they overload its successor too, and blaming that one at once would drive out one node after another.
 	lastBlamed string
@@ -54,19 +49,6 @@ func (l lapses) at(now time.Duration) lapses {
 }
 
 func (l lapses) anyWithin(seconds int) bool { return l.bits&(1<<seconds-1) != 0 }
-
-// NoteReply records the answer to a heartbeat. It is late if the lease of the heartbeat before, which was sent a third of a lease earlier,
-// has expired meanwhile. Two late answers in a row are a lapse. One alone delays requests only for a moment.
-func (w *Witness) NoteReply(now time.Duration, name string, roundTrip, lease time.Duration) {
-	switch isLate := roundTrip > lease*2/3; {
-	case !isLate:
-		w.wereLate = slices.DeleteFunc(w.wereLate, func(late string) bool { return late == name })
-	case slices.Contains(w.wereLate, name):
-		w.NoteLapse(now, name)
-	default:
-		w.wereLate = append(w.wereLate[max(len(w.wereLate)+1-wereLateMax, 0):], name)
-	}
-}
 
 // NoteLapse records that a member was late, has vanished, or has restarted without leaving.
 func (w *Witness) NoteLapse(now time.Duration, name string) {
