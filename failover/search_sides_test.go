@@ -48,14 +48,18 @@ func (s *search) survey() {
 			}
 		}
 	}
-	hasNewcomer := slices.ContainsFunc(up, func(n *simNode) bool { return s.now-n.startedAt < time.Second })
+	var newcomers uint8
+	for i, n := range up {
+		if n.startedAt > 0 && s.now-n.startedAt < time.Second {
+			newcomers |= 1 << i
+		}
+	}
 	for i, a := range up {
 		for j, b := range up[:i] {
-			isDirect, isBridged := heard[i]&(1<<j) != 0, heard[i]&heard[j] != 0
+			isDirect, isBridged := heard[i]&(1<<j) != 0, heard[i]&heard[j]&^newcomers != 0
 			p := s.pair(a, b).after(s.now, isDirect, isBridged)
 			s.sides[pairOf(a.name, b.name)] = p
-			areApart := p.apartAt == s.now || hasNewcomer && s.now-p.apartAt < time.Second
-			if areApart && !isDirect && heard[i] != 0 && heard[j] != 0 {
+			if p.apartAt == s.now && !isDirect && heard[i] != 0 && heard[j] != 0 {
 				s.notePartition("%s and %s do not hear each other", a.name, b.name)
 				s.net.cuts.mendedAt = s.now
 			}
