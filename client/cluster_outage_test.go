@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -19,7 +20,9 @@ import (
 // A node that goes on alone for two seconds restarts the slots of the others as empty, and lacks the sessions that begin meanwhile.
 func TestNoSessionIsMissingWhenANodeReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{testcluster.Simulate(t, func(conf *node.Config) { conf.MinorityWait = node.NoMinorityWait }), t}
+		c := &cluster{testcluster.Simulate(t, func(conf *node.Config) {
+			conf.MinorityWait, conf.LostAfter = node.NoMinorityWait, 1500*time.Millisecond
+		}), t}
 		_, cl := c.server("10.0.1.1")
 		defer func() { must(t, cl.Close()) }()
 		emptied := 0
@@ -67,9 +70,10 @@ func keepLoading(t *testing.T, cl *client.Client, key replica.Key, delay time.Du
 	}
 }
 
-// An embedded node is cut off and serves alone. It is asked for sessions that have begun on the other side.
+// An embedded node with a copy of every slot is cut off and serves alone. It is asked for sessions that have begun on the other side.
 func TestMinorityFailsAMissButAcceptsLoginsAndLogouts(t *testing.T) {
-	inCluster(t, func(t *testing.T, c *cluster) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &cluster{testcluster.Simulate(t, func(conf *node.Config) { conf.Backups = 2 }), t}
 		visit := func(at int, cookies []*http.Cookie, handle func(*client.Session) error) (*http.Response, error) {
 			sessions, err := client.ManagerConfig{Store: c.Nodes[at].Node, Log: testcluster.Logger(t)}.Build()
 			must(t, err)
@@ -104,5 +108,93 @@ func TestMinorityFailsAMissButAcceptsLoginsAndLogouts(t *testing.T) {
 				t.Errorf("%s: got status %d, cookies %v and error %v, want status %d", request.name, got.StatusCode, got.Cookies(), err, request.want)
 			}
 		}
+	})
+}
+
+// Two of three nodes are cut off for longer than a request waits, and the client reaches only the third.
+func TestClientIsToldWhomASlotAwaits(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		_, cl := c.server("10.0.1.1")
+		defer func() { must(t, cl.Close()) }()
+		keys := make([]replica.Key, 30)
+		for i := range keys {
+			keys[i] = replica.Key{App: client.AppDefault, ID: fmt.Sprint("basket-", i)}
+			_, err := cl.Commit(t.Context(), &replica.Commit{Key: keys[i], Create: true})
+			must(t, err)
+		}
+		c.Partition([]string{"10.0.0.1", "10.0.0.2"}, []string{"10.0.0.3", "10.0.1.1"})
+		time.Sleep(8 * time.Second)
+		errs := make([]error, len(keys))
+		var readers sync.WaitGroup
+		for i, key := range keys {
+			readers.Go(func() { _, errs[i] = cl.Load(t.Context(), &replica.Load{Key: key}) })
+		}
+		readers.Wait()
+		if errors.Join(errs...) == nil {
+			t.Fatal("the third node has a copy of every session: this shows too little")
+		}
+		warnings := strings.Join(c.Nodes[2].Status().Warnings, "\n")
+		texts := []string{warnings}
+		for _, err := range errs {
+			if err != nil {
+				texts = append(texts, err.Error())
+			}
+		}
+		for _, text := range texts {
+			if !strings.Contains(text, "s more for n1 or n2") || !strings.Contains(text, "sessnode forget") {
+				t.Errorf("got %q, want the members, the time and the remedy", text)
+			}
+		}
+		for _, name := range []string{"n1", "n2"} {
+			_, err := c.Nodes[2].Forget(name)
+			must(t, err)
+		}
+		for i, key := range keys {
+			if _, err := cl.Load(t.Context(), &replica.Load{Key: key}); errs[i] != nil && !errors.Is(err, replica.ErrNotFound) {
+				t.Errorf("after the members were forgotten: got %v, want no session", err)
+			}
+		}
+	})
+}
+
+// A client and one node are cut off from the other two, and nobody else writes. The node then learns of the higher claims, but its
+// announcements are held up, because only its link to the third node is mended at first.
+func TestClientReadsItsOwnWritesWhileAPartitionHeals(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		_, cl := c.server("10.0.1.1")
+		defer func() { must(t, cl.Close()) }()
+		write := func(key replica.Key, value string) error {
+			_, err := cl.Commit(t.Context(), &replica.Commit{Key: key, Create: value == "old", Changes: []replica.Change{{Name: "v", Value: []byte(value)}}})
+			return err
+		}
+		keys := make([]replica.Key, 60)
+		for i := range keys {
+			keys[i] = replica.Key{App: client.AppDefault, ID: fmt.Sprint("cart-", i)}
+			must(t, write(keys[i], "old"))
+		}
+		c.Partition([]string{"10.0.0.1", "10.0.0.3"}, []string{"10.0.0.2", "10.0.1.1"})
+		var visitors sync.WaitGroup
+		for _, key := range keys {
+			visitors.Go(func() {
+				time.Sleep(2 * time.Second)
+				isWritten := write(key, "new") == nil // A slot without a copy on this side is closed.
+				for until := time.Now().Add(15 * time.Second); isWritten && time.Now().Before(until); time.Sleep(200 * time.Millisecond) {
+					res, err := cl.Load(t.Context(), &replica.Load{Key: key})
+					if err != nil {
+						continue
+					}
+					if value, _ := res.Session.Get("v"); string(value) != "new" {
+						t.Errorf("%s: got %q, want the client's own write", key.ID, value)
+						return
+					}
+				}
+			})
+		}
+		time.Sleep(8 * time.Second)
+		c.Heal()
+		c.Cut("10.0.0.1", "10.0.0.2")
+		time.Sleep(7 * time.Second)
+		c.Heal()
+		visitors.Wait()
 	})
 }

@@ -26,7 +26,9 @@ func (w *world) checkClaims(n *simNode) {
 		}
 		w.noteRival(claim)
 		w.noteDiscarded(n, slot)
-		if !w.excuses("epochs rise", w.isDivided(slot)) && claim.Epoch < known[slot].Epoch {
+		// A slot that has opened without a late disk yields to the claim on that disk (P3).
+		yieldsToDisk := w.cfg.stores && len(known[slot].Emptied) > len(claim.Emptied)
+		if !w.excuses("epochs rise", w.isDivided(slot) || yieldsToDisk) && claim.Epoch < known[slot].Epoch {
 			w.fail("%s: slot %d falls from epoch %d to %d", n.name, slot, known[slot].Epoch, claim.Epoch)
 		}
 		known[slot] = claim

@@ -1,6 +1,7 @@
 package failover_test
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
@@ -12,6 +13,7 @@ func (w *world) checkEvent(n *simNode, e replica.Event) {
 	w.noteReopening(n, e)
 	switch e.Kind {
 	case failover.EventLost, failover.EventRevived:
+		w.checkAwaited(n, e)
 		w.checkReopened(n, e.Slot)
 	case failover.EventClaimed:
 		w.checkBirth(n, e.Slot)
@@ -19,6 +21,25 @@ func (w *world) checkEvent(n *simNode, e replica.Event) {
 		w.checkPromotion(n, e.Slot)
 	case replica.EventExpired:
 		w.checkExpired(n, e)
+	}
+}
+
+// checkAwaited fails if a node opens a slot without a replica that is running, and that it has heard within lost-after (G12). A disk may
+// hold a copy of the last claim, which waits for nobody.
+func (w *world) checkAwaited(n *simNode, e replica.Event) {
+	known := w.check.known[n.self.Boot]
+	if w.cfg.guard || known == nil || e.Kind == failover.EventRevived && w.cfg.stores {
+		return
+	}
+	lostAfter := cmp.Or(w.cfg.giveUpAfter, failover.GiveUpAfterDefault)
+	for _, b := range known[e.Slot].Replicas() {
+		met, _ := n.core.Member(b)
+		if met.Name == "" || !w.isRunning(b) || w.boots[b] == n || w.boots[b].leaving || !w.boots[b].core.Copies(e.Slot) {
+			continue
+		}
+		if silence := w.now - w.path(w.boots[b], n).usedAt; silence < lostAfter*9/10 && w.boots[b].core.Role(e.Slot) != replica.Learner {
+			w.fail("%s gives up slot %d, although its replica %s has been silent for only %v", n.name, e.Slot, met.Name, silence)
+		}
 	}
 }
 
@@ -45,7 +66,8 @@ func (w *world) wereSeparated(a, b *simNode) bool {
 	return !w.connected(a.name, b.name) || w.now-endedAt < time.Second+w.cfg.gossipLag
 }
 
-// checkBirth accepts that a slot is claimed for the first time again if every node that knew of it is dead or paused.
+// checkBirth accepts that a slot is claimed for the first time again if every node that knew of it is dead or paused, or has only just
+// returned, so that the newcomer has never met it.
 func (w *world) checkBirth(by *simNode, slot uint32) {
 	if w.check.highest[slot].IsZero() {
 		return
@@ -55,8 +77,10 @@ func (w *world) checkBirth(by *simNode, slot uint32) {
 	for _, name := range w.up() {
 		n := w.nodes[name]
 		claim := n.core.Claim(slot)
+		met, _ := by.core.Member(n.self.Boot)
+		isOutOfReach := n.pause.active || n != by && met.Name == "" && w.wereSeparated(by, n)
 		switch {
-		case n.pause.active && !claim.IsZero():
+		case isOutOfReach && !claim.IsZero():
 			w.notePartition("a paused node knew slot %d, and newcomers claim it", slot)
 		case claim.Above(w.check.highest[slot]):
 			w.check.highest[slot] = claim

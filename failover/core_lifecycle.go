@@ -42,7 +42,7 @@ func (c *Core) Ready(now replica.Instant) (ready bool, reason string) {
 		return false, why
 	}
 	// A node of the majority refuses only overdue sessions, and the others may be waiting for the same member.
-	if c.Doubt() == replica.DoubtsCopy && (c.isInMinority(now) || !c.time.isConfirmed) {
+	if c.Doubt() == replica.DoubtsCopy && (!c.census(now).IsMajority() || !c.time.isConfirmed) {
 		return false, "cannot tell which sessions have expired until the other members answer"
 	}
 	if why := c.recovering(now); why != "" {

@@ -31,7 +31,7 @@
 //
 //	core*, config*  the Core: dispatch of messages, ticks and scans, per-slot state
 //	timers          every timeout and interval, by name
-//	member*         membership, heartbeats, leases, the failure detector, outages, clock checks, leaving
+//	member*         membership, heartbeats, leases, the failure detector, the census, clock checks, leaving
 //	bootstrap       the vote that forms a cluster
 //	plan*           the choice of each slot's next action, and the limits on it
 //	election*       the candidate, the members' promises, and the winner's claim (promotion)
@@ -41,7 +41,7 @@
 //	rereplicate, rebalance, drain  why copies and primaries move
 //	transfer*, handoff             how they move
 //	heal_*          offers after a partition, how long stale copies are kept, and anti-entropy
-//	recovery*       restart from disk, and damaged copies
+//	recovery*       slots without a live replica, restart from disk, and damaged copies
 //	outdated*       reporting a slot that continues from a copy that may lack commits
 //	guard*          the guard policy: majority leases, Paxos ballots, the roster of voters
 //	status_*        events and figures for operators

@@ -140,7 +140,7 @@ func TestDrainWithoutOtherMembers(t *testing.T) {
 // TestDrainingNodeTakesNothing: a draining node takes no slot, even if copies or the primary are missing, unless all
 // other members are gone.
 func TestDrainingNodeTakesNothing(t *testing.T) {
-	w := formed(t, worldConfig{seed: 1, nodes: 4, slots: 32, backups: 2, expect: 4})
+	w := formed(t, worldConfig{seed: 1, nodes: 4, slots: 32, backups: 2, expect: 4, giveUpAfter: formerLostAfter})
 	w.check.strict = false // slots are lost in the end
 	w.drain("n3")
 	w.run(50 * time.Millisecond)

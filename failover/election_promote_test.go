@@ -157,7 +157,7 @@ func (r *trial) backupServes() bool {
 // That commit is lost, and the next node to claim the slot must report a possible loss. The member that it asks tells it of
 // the claim.
 func TestHigherClaimStopsACandidate(t *testing.T) {
-	r := newTrial(t, worldConfig{seed: 4, nodes: 4, slots: 4, backups: 2})
+	r := newTrial(t, worldConfig{seed: 4, nodes: 4, slots: 4, backups: 2, giveUpAfter: formerLostAfter})
 	first, second := r.backups[0], r.backups[1]
 	r.fate = func(from, to *simNode, m replica.Message) fate {
 		_, asksForLease := m.(*replica.Heartbeat)

@@ -136,7 +136,7 @@ func TestMembersThatAppearDuringAnElectionMustAnswer(t *testing.T) {
 
 // The primary evicts its backup, completes no new copy, and then fails.
 func TestEvictedBackupKeepsTheSecondCopy(t *testing.T) {
-	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1, multipleDeaths: true})
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1, multipleDeaths: true, giveUpAfter: formerLostAfter})
 	backup := r.backups[0]
 	r.fate = func(from, to *simNode, m replica.Message) fate {
 		_, isChunk := m.(*replica.Snapshot)

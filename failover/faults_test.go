@@ -12,7 +12,7 @@ import (
 // TestLostSlotsAreClaimedForGood: all replicas of some slots crash. The survivors agree on a new primary for each slot.
 func TestLostSlotsAreClaimedForGood(t *testing.T) {
 	for backups := range 2 {
-		w := formed(t, worldConfig{seed: 1, nodes: 4, slots: 16, backups: backups, expect: 4})
+		w := formed(t, worldConfig{seed: 1, nodes: 4, slots: 16, backups: backups, expect: 4, giveUpAfter: formerLostAfter})
 		w.check.strict = false
 		w.run(time.Second)
 		w.kill("n2", time.Second)

@@ -159,11 +159,11 @@ func (c *Core) guardAllowsBootstrap(now time.Duration) bool {
 	return c.aliveMembers() >= c.cfg.MinMembers && (absent == 0 || givesUpOnMinority)
 }
 
-// Refusal returns why this node cannot serve or forward a request under the guard policy, once that has lasted longer than a failover. It
-// returns "" if the request is worth trying.
+// Refusal returns why this node cannot serve or forward a request, once that has lasted longer than a failover. It returns "" if the request
+// is worth trying. Only the refusals of the guard policy are final for a client.
 func (c *Core) Refusal(now replica.Instant, slot uint32) string {
 	if !c.guardActive() {
-		return ""
+		return c.whyClosed(now, &c.slots[slot])
 	}
 	if why := c.CutOff(now); why != "" {
 		return why

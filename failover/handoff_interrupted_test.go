@@ -184,7 +184,7 @@ func TestFailedMoveDelaysNoEviction(t *testing.T) {
 // claims them as empty after the usual time.
 func TestIncompleteTransferIsNoCopy(t *testing.T) {
 	for seed := range testenv.Seeds(t, 1) {
-		w := formed(t, worldConfig{seed: seed, nodes: 2, slots: 8, backups: 1, expect: 2, bytesPerSecond: 64 << 10})
+		w := formed(t, worldConfig{seed: seed, nodes: 2, slots: 8, backups: 1, expect: 2, bytesPerSecond: 64 << 10, giveUpAfter: formerLostAfter})
 		w.check.strict = false
 		w.createSessions(200, 4<<10)
 		w.run(2 * time.Second)

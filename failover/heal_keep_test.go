@@ -106,7 +106,7 @@ func TestStaleReplicaKeepsItsCopyUntilItKnowsTheClaimOfTheMerge(t *testing.T) {
 
 // A has copied the slot to C, and names it as its backup in a claim that is lost. A evicts C again, and begins another transfer.
 func TestLearnerKeepsAWholeSnapshotThroughTheNextTransfer(t *testing.T) {
-	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1, multipleDeaths: true, detectsSplits: true})
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1, multipleDeaths: true, detectsSplits: true, giveUpAfter: formerLostAfter})
 	learner := r.others[0]
 	r.kill(r.backups[0].name, 100*time.Millisecond)
 	r.await("the snapshot is whole", 3*time.Second, func() bool { return learner.core.Copies(r.slot) })

@@ -26,7 +26,7 @@ func conflictKeys(all []replica.Conflict) []string {
 // attribute has the later of the two last writes, and exactly the earlier ones are listed.
 func TestPartitionListsItsConflicts(t *testing.T) {
 	for seed := range testenv.Seeds(t, 12) {
-		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 8, backups: 1 + int(seed%2), expect: 5, skew: 200 * time.Millisecond})
+		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 8, backups: 1 + int(seed%2), expect: 5, skew: 200 * time.Millisecond, giveUpAfter: formerLostAfter})
 		all := w.side(1, w.names...)
 		for i := range 6 {
 			id := fmt.Sprint("s-", i)
@@ -95,7 +95,7 @@ func (w *world) checkMerged(reader *sideClient, halves []*sideClient) {
 // the other side on it finds all its sessions, with everything that was acknowledged.
 func TestClientsChangeSidesAfterAHeal(t *testing.T) {
 	for seed := range testenv.Seeds(t, 12) {
-		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 4, backups: 1, expect: 5})
+		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 4, backups: 1, expect: 5, giveUpAfter: formerLostAfter})
 		w.partition([]string{"n1", "n2"}, cutDrop)
 		w.run(6 * time.Second)
 		here, there := w.side(2, "n1", "n2"), w.side(3, "n3", "n4", "n5")
@@ -238,7 +238,7 @@ func (w *world) followReferral(id string, from, to *sideClient) (turned int) {
 // tries again on the other. The counter must not rise twice.
 func TestRetryAcrossTheHealTakesEffectOnce(t *testing.T) {
 	for seed := range testenv.Seeds(t, 8) {
-		w := formed(t, worldConfig{seed: seed, nodes: 4, slots: 4, backups: 1, expect: 4})
+		w := formed(t, worldConfig{seed: seed, nodes: 4, slots: 4, backups: 1, expect: 4, giveUpAfter: formerLostAfter})
 		all := w.side(1, w.names...)
 		for i := range 8 {
 			all.do(&replica.Request{Commit: all.commit(fmt.Sprint("s-", i), true)})
@@ -349,7 +349,7 @@ func TestCopiesNeverDiffer(t *testing.T) {
 // does not conflict with itself, and later writes stand.
 func TestRequestToBothSidesIsOneWrite(t *testing.T) {
 	for seed := range testenv.Seeds(t, 12) {
-		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 4, backups: 1 + int(seed%2), expect: 5, skew: 200 * time.Millisecond})
+		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 4, backups: 1 + int(seed%2), expect: 5, skew: 200 * time.Millisecond, giveUpAfter: formerLostAfter})
 		all := w.side(1, w.names...)
 		for i := range 8 {
 			all.do(&replica.Request{Commit: all.commit(fmt.Sprint("s-", i), true)})

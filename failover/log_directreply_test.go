@@ -10,7 +10,7 @@ import (
 // newDirectTrial returns a trial with one backup whose acknowledgements do not reach the primary, and the answer to a commit that the
 // backup has given all the same.
 func newDirectTrial(t *testing.T) *trial {
-	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1, giveUpAfter: formerLostAfter})
 	r.fate = func(_, _ *simNode, m replica.Message) fate {
 		if a, ok := m.(*replica.Ack); ok && a.Slot == r.slot {
 			return keep

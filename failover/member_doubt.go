@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/sessnode/sessnode/failover/internal/side"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -69,7 +70,7 @@ func (p *peer) mayHaveNewerCopy() bool {
 func (c *Core) hasRestarted(p *peer) bool { return !p.alive && c.incarnationOf(p.member.Name) != 0 }
 
 // tickDoubt tells the slots whether the node is in doubt.
-func (c *Core) tickDoubt(now replica.Instant, fx *replica.Effects) {
+func (c *Core) tickDoubt(now replica.Instant, census side.Census, fx *replica.Effects) {
 	d := &c.doubts
 	maps.DeleteFunc(d.unheard, func(b replica.Boot, m unheardMember) bool {
 		p := c.peers[b]
@@ -83,7 +84,7 @@ func (c *Core) tickDoubt(now replica.Instant, fx *replica.Effects) {
 	for _, m := range d.unheard {
 		refuses = refuses || now.Mono < m.refuseUntil
 	}
-	if !c.isInMinority(now) {
+	if census.IsMajority() {
 		d.minoritySince = 0
 	} else if d.minoritySince == 0 {
 		d.minoritySince = now.Mono
@@ -104,15 +105,6 @@ func (c *Core) tickDoubt(now replica.Instant, fx *replica.Effects) {
 	}
 	c.shared.SetDoubt(now, level)
 	c.reportDoubt(now, level, fx)
-}
-
-// isInMinority reports whether at least half of the members that may be running are out of reach.
-func (c *Core) isInMinority(now replica.Instant) bool { return c.reachLead(now) <= 0 }
-
-// reachLead returns how many more of the members that may be running are in reach, this node included, than out of reach.
-func (c *Core) reachLead(now replica.Instant) int {
-	reached, silent := c.countReach(now, func(*peer) bool { return true })
-	return reached - silent - len(c.missing.unmet)
 }
 
 func (c *Core) reportDoubt(now replica.Instant, level replica.Doubt, fx *replica.Effects) {

@@ -58,7 +58,7 @@ func (w *world) someAndOthers(most int) (some, others []string) {
 }
 
 func troubledWorld(t *testing.T, seed uint64, nodes int) (*world, *sideClient) {
-	w := formed(t, worldConfig{seed: seed, nodes: nodes, slots: 8, backups: 1, expect: nodes, detectsSplits: true, settle: time.Second})
+	w := formed(t, worldConfig{seed: seed, nodes: nodes, slots: 8, backups: 1, expect: nodes, detectsSplits: true, settle: time.Second, giveUpAfter: formerLostAfter})
 	w.faults.areOfHosts = true
 	w.run(time.Second)
 	return w, w.side(1, w.names...)

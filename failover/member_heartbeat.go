@@ -97,7 +97,7 @@ func (c *Core) planRepeats(now replica.Instant) {
 }
 
 func (c *Core) newHeartbeat(now replica.Instant) *replica.Heartbeat {
-	return &replica.Heartbeat{Sent: now.Mono, Digest: c.claims.digest, ClockOff: c.ClockOff(c.Self()), Asked: c.outage.askedAt != 0}
+	return &replica.Heartbeat{Sent: now.Mono, Digest: c.claims.digest, ClockOff: c.ClockOff(c.Self()), Asked: c.side.WasAsked()}
 }
 
 // receiveHeartbeat answers a member, and grants it a lease unless one of its slots is promised to another candidate. The node
@@ -113,7 +113,7 @@ func (c *Core) receiveHeartbeat(now replica.Instant, machineWall int64, from rep
 	}
 	c.noteClock(now, p, m.ClockOff)
 	if m.Asked {
-		c.outage.noteAsked(now)
+		c.side.MemberWasAsked(now.Mono)
 	}
 	fx.Send = append(fx.Send, replica.Envelope{To: from, Unsure: !m.Repeated, Msg: &replica.HeartbeatReply{
 		Sent: m.Sent, Digest: c.claims.digest, Granted: grant, Led: c.claims.led[from],

@@ -103,7 +103,7 @@ func TestPromisedSlotGetsNoLease(t *testing.T) {
 // and the node asks the other members whether it may claim the slots as lost. A member that grants the primary its
 // lease must not promise them.
 func TestGrantOutlastsAPromise(t *testing.T) {
-	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 16, backups: 0})
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 16, backups: 0, giveUpAfter: formerLostAfter})
 	misled := r.others[0]
 	r.net.falselyDead[[2]string{misled.name, r.primary.name}] = r.now + time.Hour
 	r.setMembers(misled)
@@ -137,7 +137,7 @@ func (r *trial) noneLost() {
 // machine. A new node that is the preferred primary of some of its slots must not claim them as empty before the primary has
 // answered.
 func TestSilenceIsNoLoss(t *testing.T) {
-	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 16, backups: 0, settle: time.Minute})
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 16, backups: 0, settle: time.Minute, giveUpAfter: formerLostAfter})
 	joins := r.others[0].name
 	r.kill(joins, time.Second)
 	r.run(4 * time.Second)

@@ -47,45 +47,12 @@ func TestMinorityServesOnceItIsAsked(t *testing.T) {
 	r.await("the backup serves", time.Second, serves)
 }
 
-func TestMissIsAwaitedUntilTheReplicasAreGivenUp(t *testing.T) {
-	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 8, backups: 1, detectsSplits: true, minorityWait: minorityWait})
-	r.partition([]string{r.primary.name, r.backups[0].name}, cutDrop)
-	for _, c := range []struct {
-		after time.Duration
-		want  bool
-	}{{6 * time.Second, true}, {2 * time.Minute, false}} {
-		r.run(c.after)
-		got := r.send(r.boots[r.others[0].core.Claim(r.slot).Primary], read(r.id))
-		r.run(10 * time.Millisecond)
-		if got.Status != replica.StatusNotFound || got.Awaited != c.want {
-			t.Errorf("after %v: got %+v, want no session, and Awaited %t", c.after, got, c.want)
-		}
-	}
-}
-
 // The replicas of a slot hold no election after an outage, but serve as soon as they meet. Another side may have taken logins meanwhile.
 func TestMissIsAwaitedWhileAMinoritySitsOut(t *testing.T) {
 	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 8, backups: 1, detectsSplits: true, minorityWait: minorityWait})
 	r.partition([]string{r.primary.name, r.backups[0].name}, cutDrop)
 	r.run(10 * time.Second)
 	r.wantAwaitedMiss()
-}
-
-// Both replicas of a slot resume after a pause, and meet each other before they meet the member that may have served that slot.
-func TestMissIsAwaitedAfterAPause(t *testing.T) {
-	const pause = 10 * time.Second
-	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 8, backups: 1, minorityWait: minorityWait})
-	replicas := []string{r.primary.name, r.backups[0].name}
-	for _, name := range replicas {
-		r.pause(name, pause, false)
-	}
-	r.partition(replicas, cutDrop)
-	r.run(pause)
-	r.await("the primary serves", time.Second, func() bool { return r.primary.core.Serves(r.primary.instant(r.now), r.slot) })
-	for _, after := range []time.Duration{0, time.Second, 10 * time.Second} {
-		r.run(after)
-		r.wantAwaitedMiss()
-	}
 }
 
 // wantAwaitedMiss asks the first primary for a session that it has never had.
@@ -112,5 +79,19 @@ func TestBackupPromisesNothingToACandidateWithoutACopy(t *testing.T) {
 	answer, ok := fx.Send[len(fx.Send)-1].Msg.(*replica.Answer)
 	if !ok || answer.Slots[0].Verdict != replica.Busy {
 		t.Errorf("got %+v, want the answer busy", answer)
+	}
+}
+
+// A client reaches a minority that sits out an outage, but only with requests that no visitor has caused.
+func TestOnlyVisitorsEndTheWaitOfAMinority(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 8, backups: 1, detectsSplits: true, minorityWait: minorityWait})
+	alone := r.backups[0]
+	r.partition([]string{alone.name}, cutDrop)
+	r.run(2 * time.Second)
+	r.send(alone, &replica.Request{Load: &replica.Load{Key: keyOf(r.id), Peek: true, Probe: true}})
+	r.send(alone, &replica.Request{List: &replica.List{App: "a", Count: true}})
+	r.run(2 * minorityWait)
+	if !alone.core.SitsOut(alone.instant(r.now)) {
+		t.Error("a probe or a list has ended the wait")
 	}
 }

@@ -60,7 +60,7 @@ func (c *Core) keepTime(machine replica.Instant, fx *replica.Effects) {
 		return slices.ContainsFunc(readings, func(r reading) bool { return r.shows(offset+r.machineAhead, skew) })
 	}
 	if !k.isConfirmed {
-		hasStayedAlone := len(c.alive) == 0 && !c.isInMinority(machine) && machine.Mono-c.lifecycle.joinedAt > jumpWait
+		hasStayedAlone := len(c.alive) == 0 && c.census(machine).IsMajority() && machine.Mono-c.lifecycle.joinedAt > jumpWait
 		k.isConfirmed = hasStayedAlone || isUsed(k.offset)
 	}
 	trusted, hasMajority := c.trustedClock(clockOffset(machine), readings)
@@ -77,7 +77,7 @@ func (c *Core) keepTime(machine replica.Instant, fx *replica.Effects) {
 		k.offset, k.jump = trusted, 0
 	case hasJumpLasted, isUsed(trusted):
 		c.changeTime(c.Time(machine), jump)
-		k.isConfirmed = k.isConfirmed && !c.isInMinority(machine) // The members that are out of reach may know better.
+		k.isConfirmed = k.isConfirmed && c.census(machine).IsMajority() // The members that are out of reach may know better.
 		k.offset, k.jump = trusted, 0
 		k.change, k.changedAt = jump, machine.Mono
 		report(fx, EventTimeChanged, replica.Claim{}, 0, milliseconds(jump.Abs()))

@@ -55,8 +55,7 @@ func (c *Core) tickAbsence(now replica.Instant, fx *replica.Effects) {
 		c.reportAbsence(now, fx)
 		a.others = nil
 	}
-	// Half of the members are no minority here, because every silent crash of one of two nodes would count as an absence.
-	if c.reachLead(now) >= 0 {
+	if !c.side.IsMinority() {
 		return
 	}
 	for _, b := range c.alive {

@@ -18,6 +18,9 @@ func (c *Core) Relay(now replica.Instant, slot uint32) replica.Boot {
 	if c.guardActive() && !c.hasMajority(now) {
 		return 0
 	}
+	if !c.guardActive() && c.slots[slot].hidesWrites() {
+		return 0
+	}
 	brokenFor := max(p.silence(now), p.unanswered(now)) // A primary that does not hear this node may still be heard by it.
 	if brokenFor < c.cfg.relayAfter() {
 		return 0
@@ -30,4 +33,12 @@ func (c *Core) Relay(now replica.Instant, slot uint32) replica.Boot {
 		return c.alive[i]
 	}
 	return 0
+}
+
+// hidesWrites reports whether this node may have writes of which the slot's primary does not know yet, so that a relayed request would miss
+// them. An evicted backup has none. It must relay, because it cannot announce its copy for as long as its link to the primary is broken.
+func (s *slot) hidesWrites() bool {
+	own, current := s.data.Lineage(), s.claim.Lineage
+	hasFollowedPrimary := len(own) > 0 && len(current) > 0 && own[len(own)-1] == current[len(current)-1]
+	return !s.data.Told() && !hasFollowedPrimary
 }

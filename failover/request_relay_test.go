@@ -3,6 +3,8 @@ package failover_test
 import (
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/replica"
 )
 
 // A node still hears a primary that does not hear it. Its requests go through the third node.
@@ -25,5 +27,33 @@ func TestRelayAroundALinkThatIsBrokenOneWay(t *testing.T) {
 		if led == 0 {
 			t.Fatalf("%s leads no slot, so the test shows nothing", pair[0])
 		}
+	}
+}
+
+// A has taken a write behind a partition, and B has taken its slot over. The link between A and C is mended first.
+func TestStaleReplicaRelaysNothingBeforeItsAnnouncement(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1, detectsSplits: true})
+	r.partition([]string{r.primary.name}, cutDrop)
+	r.run(4 * time.Second)
+	r.set(r.primary, "new", replica.DurableAll)
+	r.run(10 * time.Millisecond)
+	r.reconnect(r.primary.name, r.others[0].name)
+	r.await("the primary steps down", 3*time.Second, func() bool { return r.primary.core.Role(r.slot) == replica.Holder })
+	for range 30 {
+		r.run(100 * time.Millisecond)
+		if relay := r.primary.core.Relay(r.primary.instant(r.now), r.slot); relay != 0 {
+			t.Fatalf("it relays through %s, which misses its write", r.nameOf(relay))
+		}
+	}
+}
+
+func TestEvictedBackupRelaysAroundItsBrokenLink(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1, detectsSplits: true})
+	backup := r.backups[0]
+	r.cutOneWay(backup.name, r.primary.name, cutDrop)
+	r.cutOneWay(r.primary.name, backup.name, cutDrop)
+	r.run(5 * time.Second)
+	if backup.core.Role(r.slot) != replica.Holder || backup.core.Relay(backup.instant(r.now), r.slot) != r.others[0].self.Boot {
+		t.Errorf("the evicted backup does not relay through the third member:\n%s", r.describe(r.slot))
 	}
 }

@@ -56,6 +56,7 @@ func scenarioOf(seed uint64, steps int) scenario {
 		s.aloneAfter = milliseconds(0, 1500, 3000)
 	}
 	s.minorityWait = milliseconds(0, 700, 3500) // With the shorter ones, most minorities go on alone, so that their merges are checked.
+	s.giveUpAfter = oneOf(rng, 0, formerLostAfter)
 	return s
 }
 

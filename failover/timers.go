@@ -139,6 +139,11 @@ const (
 // meetWithin is how long after joining a node expects gossip to have reported the other members, and their claims to have arrived.
 func (c *Config) meetWithin() time.Duration { return c.LostAfter }
 
+// silentMemberLivesFor is how long a silent member may be alive, unless the guard policy applies.
+func (c *Config) silentMemberLivesFor() time.Duration {
+	return max(cmp.Or(c.GiveUpAfter, GiveUpAfterDefault), c.LostAfter)
+}
+
 // reuniteWithin is how long two sides take to compare their claims and announce their copies, once gossip has reunited them.
 func (c *Config) reuniteWithin() time.Duration { return 2 * c.LostAfter }
 
@@ -182,6 +187,8 @@ const (
 	// roomWait is how long a request waits for memory before its client has to send it again, and loses its place. It is less than the time
 	// for which a node waits for the answer to a forwarded request.
 	roomWait = 1500 * time.Millisecond
+	// requestsEndWithin is the default timeout of the clients.
+	requestsEndWithin = 5 * time.Second
 	// groupWaitsFor is how long a refused consumer counts as waiting. It asks several times a second.
 	groupWaitsFor = 10 * time.Second
 )

@@ -83,7 +83,7 @@ func TestLogoutOfAUserNeedsAMajority(t *testing.T) {
 		"a slot has no copy here":    {5, 2, client.ErrPartial},
 	} {
 		t.Run(name, func(t *testing.T) {
-			runCluster(t, test.nodes, nil, func(c *cluster) {
+			runCluster(t, test.nodes, givingUpSoon, func(c *cluster) {
 				t := c.t
 				c.wait(30 * time.Second)
 				m, err := client.ManagerConfig{Store: c.nodes[test.nodes-1].node, App: "test"}.Build()

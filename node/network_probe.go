@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 
 	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
@@ -65,10 +66,23 @@ func (n *Node) silentMembers() (others []replica.Member, silent []replica.Boot) 
 			silent = append(silent, m.Boot)
 		}
 	}
+	for _, m := range n.core.Wait(now).Members { // Gossip may have dropped them, and a closed port ends the wait.
+		if !slices.Contains(silent, m.Boot) && !m.Store {
+			others, silent = append(others, m), append(silent, m.Boot)
+		}
+	}
 	return others, silent
 }
 
-// wakeProbe wakes probe if a member is silent or the members have changed. Node.mu is held.
+// probeAwaited wakes probe while slots wait for members that gossip has dropped.
+func (n *Node) probeAwaited() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	now := n.cfg.Clock()
+	n.wakeProbe(now, n.core.Wait(now).Slots > 0)
+}
+
+// wakeProbe wakes probe if a member is silent or the members to probe have changed. Node.mu is held.
 func (n *Node) wakeProbe(now replica.Instant, changed bool) {
 	for _, m := range n.members.alive {
 		changed = changed || m.Boot != n.self.Boot && n.core.Overdue(now, m.Boot)

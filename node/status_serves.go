@@ -47,3 +47,17 @@ func (n *Node) noteServing(now replica.Instant) {
 		}
 	}
 }
+
+// waitsForMembers reports whether a slot is not served only because this node gives silent members time to return. Node.mu is held.
+func (n *Node) waitsForMembers(now replica.Instant, slot uint32) bool {
+	isClosed := n.cfg.Split != SplitGuard && n.core.Refusal(now, slot) != ""
+	return isClosed || n.core.SitsOut(now) && !n.core.Serves(now, slot)
+}
+
+// answerProbe lets a health check pass while the node waits for members. As in Serves, a proxy or an application must stay ready, because
+// its visitors end a minority's wait, and the other slots still serve them.
+//
+//go:noinline
+func (n *Node) answerProbe(w *pendingRequest) {
+	n.answer(w, &replica.Result{Status: replica.StatusNotFound, Partial: true, Awaited: true})
+}

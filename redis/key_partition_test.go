@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/failover"
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
@@ -71,7 +72,7 @@ func (c *cluster) play(t *testing.T, cases []partitionCase, phase func(partition
 
 func (c *cluster) isolateFirst() {
 	c.Isolate("10.0.0.1")
-	time.Sleep(10 * time.Second)
+	time.Sleep(failover.GiveUpAfterDefault + 5*time.Second)
 }
 
 func (c *cluster) heal(t *testing.T) {

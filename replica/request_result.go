@@ -19,7 +19,7 @@ type Result struct {
 	Partial bool
 	// Emptied, with Partial, means that the slot was claimed without its replicas, which may still be running.
 	Emptied bool
-	// Awaited, with StatusNotFound, means that the session may well exist on members that have only just fallen silent. A caller that
+	// Awaited, with StatusNotFound, means that the session may well exist on members that are out of reach. A caller that
 	// would take the answer for a logout should fail instead. Nodes before v0.9 never set it.
 	Awaited bool
 	// Majority, with Partial, means that the node reaches more than half of the members that may be running, and that the answer's slots

@@ -271,6 +271,7 @@ func clientSamples() []sample {
 			Key: sampleKey, Known: sampleStamp, KnownDigest: 0xf1f2f3f4f5f6f7f8, Since: replica.Stamp{Clock: 1, Boot: 2},
 		}}},
 		{"Request-peek", &replica.Request{Token: 4712, Load: &replica.Load{Key: sampleKey, Peek: true}}},
+		{"Request-probe", &replica.Request{Token: 4712, Load: &replica.Load{Key: sampleKey, Peek: true, Probe: true}}},
 		{"Request-peek-deleted", &replica.Request{Token: 4712, Load: &replica.Load{Key: sampleKey, Peek: true, Deleted: true}}},
 		{"Request-peek-only", &replica.Request{Token: 4712, Load: &replica.Load{
 			Key: sampleKey, Peek: true, Only: &replica.Selection{Names: []string{"cart", "user"}},

@@ -95,7 +95,7 @@ public final class SessnodeClient implements AutoCloseable {
             throw new UnavailableException("the last commit failed: " + outage, false, null);
         }
         try {
-            cluster.call(new LoadRequest(application(), newId(), true, null, 0, null));
+            cluster.call(new LoadRequest(application(), newId(), true, null, 0, null, true));
         } catch (SessionEndedException e) {
             // This is the answer of a healthy cluster.
         }

@@ -71,6 +71,7 @@ class FramesTest {
     void writesLoadsLocksAndSubscriptions() throws IOException {
         assertFrame("Request-load-timed", new LoadRequest("shop", ID, false, null, 0, null).frame(4712, ENVELOPE));
         assertFrame("Request-peek", new LoadRequest("shop", ID, true, null, 0, null).frame(4712, UNTIMED));
+        assertFrame("Request-probe", new LoadRequest("shop", ID, true, null, 0, null, true).frame(4712, UNTIMED));
         assertFrame("Request-update", new LoadRequest("shop", ID, false, STAMP, DIGEST, STAMP).frame(4712, UNTIMED));
         assertFrame("Request-update-guess", new LoadRequest("shop", ID, false, STAMP, DIGEST, new Stamp(1, 2)).frame(4712, UNTIMED));
         assertFrame("Request-lock", new LockRequest("shop", ID, false, null, 1000, 200_000_000, 10_000_000_000L, "app1:8080")

@@ -1,0 +1,111 @@
+package failover
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// For Config.GiveUpAfter, a silent member may be alive. After that, it is gone. This file says how long a slot without a live replica stays
+// closed. Under guard, see also awaitsReplica.
+//
+// Say that A and B hold a slot, and stall for six seconds. If C opened the slot empty, it would tell clients that live sessions do not exist.
+// A library would then save an empty session under the same id, or skip a logout, and the merge could undo neither.
+
+// waitForReplicas returns how long from lostSince a slot waits for one of them to return with its sessions.
+func (c *Core) waitForReplicas(now replica.Instant, s *slot) time.Duration {
+	wait, claim := c.cfg.LostAfter, s.claim
+	for _, b := range claim.Replicas() {
+		if c.awaitsStore(b, &claim) {
+			return c.cfg.guardGivesUpAfter()
+		}
+		if c.expectedBack(b, &claim) {
+			wait = max(wait, c.cfg.RecoverWait)
+		}
+		if !c.guardActive() && c.isOnlySilent(now, b) {
+			wait = max(wait, c.peers[b].heardAt+c.cfg.silentMemberLivesFor()-s.lostSince)
+		}
+	}
+	return wait
+}
+
+// isOnlySilent reports whether a member is out of reach, but has not left, closed its port, been restarted or been forgotten. One that is
+// heard again stays out of reach until gossip lists it, because no election asks it before.
+func (c *Core) isOnlySilent(now replica.Instant, b replica.Boot) bool {
+	p := c.peers[b]
+	return p != nil && p.mayBeRunning() && (p.alive && c.suspect(now, b) || slices.Contains(c.missing.dropped, p))
+}
+
+// isGivenUp reports whether a slot has no live replica, and waits for none any longer.
+func (c *Core) isGivenUp(now replica.Instant, s *slot) bool {
+	return s.lostSince != 0 && now.Mono-s.lostSince > c.waitForReplicas(now, s)
+}
+
+// waitLeft returns for how much longer a slot expects a replica to return, or zero. Elections ask every member for that, because a node that
+// has joined after the replicas fell silent does not know them. Under guard the roster tells it.
+func (c *Core) waitLeft(now replica.Instant, s *slot) time.Duration {
+	if s.lostSince == 0 || c.guardActive() {
+		return 0
+	}
+	wait := c.waitForReplicas(now, s)
+	if wait == c.cfg.LostAfter {
+		return 0
+	}
+	return max(s.lostSince+wait-now.Mono, 0)
+}
+
+// Wait describes the slots that are closed because all their replicas are out of reach.
+type Wait struct {
+	Slots   int
+	Left    time.Duration    // Left is the time until the last of them is given up.
+	Members []replica.Member // Members lists those for which they wait, by name. It lacks the ones that this node has not met.
+}
+
+// Wait looks at every slot. Under the guard policy it returns zero; see [Core.GuardState].
+func (c *Core) Wait(now replica.Instant) (w Wait) {
+	for i := range c.slots {
+		c.addWait(now, &c.slots[i], &w)
+	}
+	return w
+}
+
+// addWait adds a slot to w if it is closed, and has been for longer than a failover. One whose requests take a detour is not.
+func (c *Core) addWait(now replica.Instant, s *slot, w *Wait) {
+	left := c.waitLeft(now, s)
+	if left == 0 || now.Mono-s.lostSince <= c.cfg.refuseAfter() || c.Relay(now, s.claim.Slot) != 0 {
+		return
+	}
+	w.Slots, w.Left = w.Slots+1, max(w.Left, left)
+	for _, b := range s.claim.Replicas() {
+		m, _ := c.Member(b)
+		i, isListed := slices.BinarySearchFunc(w.Members, m.Name, func(m replica.Member, name string) int { return strings.Compare(m.Name, name) })
+		if m.Name != "" && !isListed && (c.isOnlySilent(now, b) || c.expectedBack(b, &s.claim)) {
+			w.Members = slices.Insert(w.Members, i, m)
+		}
+	}
+}
+
+// Names returns the names of the members for a message.
+func (w Wait) Names() string {
+	if len(w.Members) == 0 {
+		return "a member that has them on its disk"
+	}
+	names := make([]string, len(w.Members))
+	for i, m := range w.Members {
+		names[i] = m.Name
+	}
+	return strings.Join(names, " or ")
+}
+
+// whyClosed tells a client why a slot is closed, or returns "".
+func (c *Core) whyClosed(now replica.Instant, s *slot) string {
+	var w Wait
+	c.addWait(now, s, &w)
+	if w.Slots == 0 {
+		return ""
+	}
+	return fmt.Sprintf("no copy of these sessions is in reach: waiting %v more for %s: 'sessnode forget' ends the wait", w.Left.Round(time.Second), w.Names())
+}
