@@ -101,6 +101,14 @@ func cutText(b []byte) (text string, rest []byte, ok bool) {
 	return string(b[size : size+int(n)]), b[size+int(n):], true
 }
 
+// metaOfHello returns the part of a node's metadata that its Hello carries.
+func metaOfHello(h *replica.Hello) meta {
+	return meta{
+		boot: h.Member.Boot, name: h.Member.Name, addr: h.Member.Addr, cluster: h.Cluster, slots: int(h.Slots), legacyDigest: h.Limits,
+		settings: decodeSettings([]byte(h.Settings)),
+	}
+}
+
 func (m meta) member() replica.Member {
 	return replica.Member{
 		Boot: m.boot, Name: m.name, Addr: m.addr, Zone: m.zone, Draining: m.flags&metaDraining != 0, Store: m.flags&metaStore != 0,

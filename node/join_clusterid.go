@@ -65,9 +65,14 @@ func (n *Node) mergeClusters(own, other []meta) {
 // takes the id of B, while B takes that of C. A refuses B's announcement, so it would list B under its former id for good, and neither
 // would accept the other's connections. The mark makes A search for B again, which repeats the merge. Node.mu is held.
 func (n *Node) noteClusterOf(peer meta) {
-	if n.hasOtherID(peer) && slices.ContainsFunc(n.members.alive, func(m replica.Member) bool { return m.Boot == peer.boot }) {
+	if n.hasOtherID(peer) && n.isLive(peer) {
 		n.members.strayed[peer.addr] = true
 	}
+}
+
+// isLive reports whether an incarnation is a live member already. Node.mu is held.
+func (n *Node) isLive(peer meta) bool {
+	return slices.ContainsFunc(n.members.alive, func(m replica.Member) bool { return m.Boot == peer.boot })
 }
 
 // isElsewhere reports whether a live member may be in another cluster, as happens while clusters merge. Node.mu is held.
@@ -75,13 +80,14 @@ func (n *Node) isElsewhere(m meta) bool { return n.hasOtherID(m) || n.members.st
 
 func (n *Node) hasOtherID(m meta) bool { return m.cluster != 0 && m.cluster != n.ownCluster() }
 
-// isRelated reports whether a peer belongs in the same cluster as this node, whatever their cluster ids. After a change of -join a
-// known name is not enough, because unrelated clusters often use the same names. Node.mu is held.
+// isRelated reports whether a peer belongs in the same cluster as this node, whatever their cluster ids. Unrelated clusters often
+// use the same names, for their nodes and in their join lists, so this node's own list must have led to the peer. After a change of that
+// list a known name is not enough. Node.mu is held.
 func (n *Node) isRelated(peer meta) bool {
 	known, met := n.members.known[peer.name]
 	isSameJoin := n.members.lastJoinDigest == 0 || n.members.lastJoinDigest == n.members.joinDigest
 	isFormerMember := met && (isSameJoin || known.addr == peer.addr) && n.couldAdmit(peer)
-	return isFormerMember || n.sharesJoinList(peer)
+	return n.members.leads.leadTo(peer) && (isFormerMember || n.sharesJoinList(peer))
 }
 
 // sharesJoinList reports whether a peer has the same join list as this node, and the list names both. A single misconfigured list
@@ -93,7 +99,7 @@ func (n *Node) sharesJoinList(peer meta) bool {
 	if allNumeric(n.cfg.Join) { // each digest includes an address of its node
 		return len(n.cfg.Join) > 0
 	}
-	listed := n.seeds.All()
+	listed := n.seeds.Current()
 	_, err := netip.ParseAddrPort(peer.addr) // an advertised host name cannot be compared
 	return slices.ContainsFunc(listed, n.isOwn) && (err != nil || slices.Contains(listed, peer.addr))
 }

@@ -37,24 +37,70 @@ type lookupState struct {
 func (n *Node) resolveIfDue(ctx context.Context, last *lookupState) {
 	isAlone := len(n.gossip.alive()) == 1
 	mayMissNodes := isAlone || len(n.searchAddresses()) > 0 || len(last.unresolved) > 0
+	n.noteNamedMembers()
 	if mayMissNodes || !time.Now().Before(last.dueAt) {
 		n.seeds.Refresh(ctx, &n.tasks, joinPause)
 		last.dueAt = time.Now().Add(resolveInterval)
 	}
-	unresolved := n.seeds.Unresolved()
+	n.mu.Lock()
+	unresolved := n.missedSeeds()
+	n.mu.Unlock()
 	switch {
 	case ctx.Err() != nil, slices.Equal(unresolved, last.unresolved):
 	case len(unresolved) > 0:
-		n.log.Warn("names in -join do not resolve, so this node may not find the others: still trying", "error", errorLine(n.seeds.Err(), nil))
+		n.log.Warn("names in -join do not resolve, so this node may not find the others: still trying", "names", unresolved,
+			"error", errorLine(n.seeds.Err(), nil))
 	default:
-		n.log.Info("all names in -join resolve again")
+		n.log.Info("all names in -join resolve again, except any of former members")
 	}
 	last.unresolved = unresolved
 }
 
-// seedWarnings names the entries of Config.Join that do not resolve.
+// noteNamedMembers records which members each name in Config.Join leads to. A name that leads to none keeps its last members.
+func (n *Node) noteNamedMembers() {
+	current := n.seeds.Current()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	nameAt := map[string]string{}
+	for addr, m := range n.members.leads.nodes { // A member may answer at other addresses than the one that it advertises.
+		nameAt[addr] = m.Name
+	}
+	for name, m := range n.members.known {
+		nameAt[m.addr] = name
+	}
+	for _, seed := range slices.DeleteFunc(slices.Clone(n.cfg.Join), seeds.IsNumeric) {
+		var names []string
+		for _, addr := range n.seeds.Addresses(seed) {
+			if n.isKnown(nameAt[addr]) && slices.Contains(current, addr) {
+				names = append(names, nameAt[addr])
+			}
+		}
+		slices.Sort(names)
+		if len(names) > 0 && !slices.Equal(names, n.members.named[seed]) {
+			n.members.named[seed] = names
+			n.requestStateSave()
+		}
+	}
+}
+
+// missedSeeds returns the names in Config.Join that do not resolve, except those whose members have all left or were forgotten.
+// Node.mu is held.
+func (n *Node) missedSeeds() []string {
+	return slices.DeleteFunc(n.seeds.Unresolved(), func(seed string) bool {
+		names := n.members.named[seed]
+		return len(names) > 0 && !slices.ContainsFunc(names, n.isKnown)
+	})
+}
+
+// isKnown reports whether a member is alive or missing. Node.mu is held.
+func (n *Node) isKnown(name string) bool {
+	_, isKnown := n.members.known[name]
+	return isKnown
+}
+
+// seedWarnings names the result of missedSeeds. Node.mu is held.
 func (n *Node) seedWarnings() []warning.Warning {
-	unresolved := n.seeds.Unresolved()
+	unresolved := n.missedSeeds()
 	if len(unresolved) == 0 {
 		return nil
 	}
@@ -98,7 +144,8 @@ func countByFamily(addrs []string) (v4, v6 int) {
 }
 
 // searchAddresses lists where missing members may be: the addresses in Config.Join and those of known members, except forgotten
-// ones and those at which a live member of this cluster answers.
+// ones and those at which a live member of this cluster answers. A node without a cluster keeps calling at all addresses in Config.Join,
+// because it takes an id only from the nodes there.
 func (n *Node) searchAddresses() []string {
 	all := n.seeds.All()
 	found := map[string]bool{}
@@ -112,6 +159,11 @@ func (n *Node) searchAddresses() []string {
 	maps.Copy(found, n.members.forgotten)
 	for _, m := range alive {
 		found[m.addr] = !n.isElsewhere(m)
+	}
+	if n.core.Cluster() == 0 {
+		for _, addr := range n.seeds.All() {
+			found[addr] = n.members.forgotten[addr]
+		}
 	}
 	n.mu.Unlock()
 	slices.Sort(all)

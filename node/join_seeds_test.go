@@ -151,6 +151,56 @@ func TestClustersMergeOnceTheNameResolves(t *testing.T) {
 	}
 }
 
+// The name of n3 goes with it. It causes a warning only while n3 is missing, whereas a name that has never led to a member always does.
+func TestNameOfAFormerMemberCausesNoWarning(t *testing.T) {
+	forget := func(c *cluster) {
+		for _, m := range c.nodes[:2] {
+			if knew, err := m.node.Forget("n3"); !knew || err != nil {
+				c.t.Fatalf("forget: %v, %v", knew, err)
+			}
+		}
+	}
+	for _, end := range []string{"leaves", "is forgotten", "is forgotten after a restart of n1", "is replaced at its address"} {
+		t.Run(end, func(t *testing.T) {
+			dns := &fakeDNS{hosts: map[string]string{"one.test": "10.0.0.1", "two.test": "10.0.0.2", "three.test": "10.0.0.3"}}
+			dir := t.TempDir()
+			change := func(cfg *node.Config) {
+				cfg.Join, cfg.Names, cfg.StateDir, cfg.Slots = []string{"one.test", "two.test", "three.test", "typo.test"}, dns, dir, 8
+			}
+			runCluster(t, 3, change, func(c *cluster) {
+				wantWarning := func(names string) {
+					c.t.Helper()
+					time.Sleep(10 * time.Second)
+					for _, m := range c.nodes[:2] {
+						if !warns(m.node, "cannot resolve "+names+", so") {
+							c.t.Errorf("%s warns %q, want only the names %s", m.addr, m.node.Status().Warnings, names)
+						}
+					}
+				}
+				c.wait(20 * time.Second)
+				wantWarning("typo.test:7946")
+				dns.set("three.test", "")
+				if end == "leaves" {
+					c.leave(2)
+					wantWarning("typo.test:7946")
+					return
+				}
+				c.kill(2)
+				if end == "is forgotten after a restart of n1" {
+					c.kill(0)
+					c.start(0, change)
+				}
+				wantWarning("three.test:7946, typo.test:7946")
+				forget(c)
+				if end == "is replaced at its address" {
+					c.start(2, func(cfg *node.Config) { change(cfg); cfg.Name = "n4" })
+				}
+				wantWarning("typo.test:7946")
+			})
+		})
+	}
+}
+
 // For the quorum a name counts as one node, this node's own as none. A name with several nodes is refused without Expect.
 func TestNamesDoNotCountNodes(t *testing.T) {
 	dns := &fakeDNS{hosts: map[string]string{"own.test": "127.0.0.1", "many.test": "127.0.0.2 127.0.0.3", "dual.test": "127.0.0.2 ::1"}}

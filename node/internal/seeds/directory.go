@@ -40,12 +40,16 @@ type Directory struct {
 	mu      sync.Mutex               // mu guards the rest.
 	found   map[string][]string      // found holds the numeric addresses, by element of join.
 	errs    map[string]error         // errs holds the errors of the last lookup, by element of join.
+	stale   map[string]bool          // stale marks the elements of join whose last lookup has found nothing.
 	running map[string]chan struct{} // running has a channel for each lookup in flight, which is closed at its end.
 }
 
 // NewDirectory returns a directory for a join list. No name is resolved before [Directory.Refresh].
 func NewDirectory(resolver Resolver, join []string) *Directory {
-	return &Directory{resolver: resolver, join: join, found: map[string][]string{}, errs: map[string]error{}, running: map[string]chan struct{}{}}
+	return &Directory{
+		resolver: resolver, join: join,
+		found: map[string][]string{}, errs: map[string]error{}, stale: map[string]bool{}, running: map[string]chan struct{}{},
+	}
 }
 
 // Refresh resolves every name again, each in its own goroutine in tasks, so that an unresponsive name server delays only its own
@@ -82,7 +86,8 @@ func (d *Directory) lookUpOne(ctx context.Context, seed string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.running, seed)
-	if err == nil || len(found) > 0 {
+	d.stale[seed] = err != nil && len(found) == 0
+	if !d.stale[seed] {
 		d.found[seed] = found
 	}
 	d.errs[seed] = err
@@ -99,9 +104,19 @@ func (d *Directory) Addresses(seed string) []string {
 }
 
 // All returns the addresses of all seeds, sorted and without duplicates.
-func (d *Directory) All() []string {
+func (d *Directory) All() []string { return d.addressesOf(d.join) }
+
+// Current is All without the last addresses of names that no longer resolve. Other machines may have those by now.
+func (d *Directory) Current() []string {
+	d.mu.Lock()
+	resolving := slices.DeleteFunc(slices.Clone(d.join), func(seed string) bool { return d.stale[seed] })
+	d.mu.Unlock()
+	return d.addressesOf(resolving)
+}
+
+func (d *Directory) addressesOf(seeds []string) []string {
 	var all []string
-	for _, seed := range d.join {
+	for _, seed := range seeds {
 		all = append(all, d.Addresses(seed)...)
 	}
 	slices.Sort(all)
