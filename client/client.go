@@ -229,7 +229,7 @@ func (c *Client) roundTrip(ctx context.Context, s span, slot uint32, put func(*c
 	call, err := c.calls.begin(slot)
 	if err != nil {
 		c.counters.ended(0, 0, nil) // The failures are a share of all requests.
-		c.counters.countFailure(err)
+		c.counters.countFailure(ctx, err, 0)
 		return replica.Result{}, attemptLog{}, err
 	}
 	defer c.calls.end(call)

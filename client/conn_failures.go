@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -14,7 +15,8 @@ import (
 //   - "not_enough_copies", "too_late", "too_large", "bad_request" and "forbidden": a node has refused with that error.
 //   - "unavailable": no node has served the request in time.
 //
-// A request that is cancelled has not failed. Neither has one whose answer describes the session, such as [ErrNotFound] or [ErrLocked].
+// A request that is cancelled has not failed. Neither has one whose answer describes the session, such as [ErrNotFound] or [ErrLocked],
+// nor one that the middleware or a Redis server sends for itself and can do without, such as a probe.
 func (c *Client) Failures() map[string]uint64 {
 	all := map[string]uint64{"unavailable": c.counters.unavailable.Load()}
 	for i, cause := range refusalCauses {
@@ -44,8 +46,9 @@ var noFailures = []error{
 }
 
 // countFailure counts the error of a request, if it is a failure.
-func (t *counters) countFailure(err error) {
-	if slices.ContainsFunc(noFailures, func(kind error) bool { return errors.Is(err, kind) }) {
+func (t *counters) countFailure(ctx context.Context, err error, copies int) {
+	isAnswer := slices.ContainsFunc(noFailures, func(kind error) bool { return errors.Is(err, kind) })
+	if isAnswer || sessions.IsTolerated(ctx, err, copies) {
 		return
 	}
 	for i, cause := range refusalCauses {

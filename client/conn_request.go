@@ -79,7 +79,7 @@ func (c *Client) do(ctx context.Context, call *call, s span) (a peerReply, t att
 	if call.request.List.Waits() {
 		r.attemptTimeout += replica.ListenWaitMax
 	}
-	defer func() { r.end(a.reply.Result.Status, err) }()
+	defer func() { r.end(ctx, &a.reply.Result, err) }()
 	for now := s.began; ; now = time.Now() {
 		if !now.Before(s.deadline) {
 			return peerReply{}, r.attemptLog, context.DeadlineExceeded
@@ -236,8 +236,8 @@ func (r *request) releaseTicket() {
 	}
 }
 
-// end leaves the window and counts the request. status is that of the final reply, if err is nil.
-func (r *request) end(status replica.Status, err error) {
+// end leaves the window and counts the request. res is the final reply, if err is nil.
+func (r *request) end(ctx context.Context, res *replica.Result, err error) {
 	now := r.client.now()
 	if r.ticket != nil {
 		took := time.Duration(0)
@@ -251,9 +251,9 @@ func (r *request) end(status replica.Status, err error) {
 	}
 	r.client.counters.ended(now-r.began.Sub(r.client.started), r.attemptLog.sends, err)
 	if err != nil {
-		r.client.counters.countFailure(r.attemptLog.explain(err, false))
-	} else if status != replica.StatusOK {
-		r.client.counters.countFailure(status)
+		r.client.counters.countFailure(ctx, r.attemptLog.explain(err, false), 0)
+	} else if res.Status != replica.StatusOK {
+		r.client.counters.countFailure(ctx, res.Status, res.Copies)
 	}
 }
 

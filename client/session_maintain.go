@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -40,7 +41,7 @@ func (s *Session) maintain(ctx context.Context) {
 	if sends {
 		commit.Changes = append(commit.Changes, replica.Change{Name: model.AttrSent, Value: strconv.AppendInt(nil, now.UnixMilli(), 10)})
 	}
-	ctx = replica.WithoutWaiting(ctx) // do not delay the response for this
+	ctx = optional(ctx)
 	stamp, _, err := s.manager.commit(ctx, commit)
 	if err != nil {
 		return
@@ -49,6 +50,11 @@ func (s *Session) maintain(ctx context.Context) {
 	if seen && !deferred {
 		s.manager.expireFormer(ctx, *commit, string(former))
 	}
+}
+
+// optional returns the context for a write that must not delay the response, and without which the request succeeds too.
+func optional(ctx context.Context) context.Context {
+	return sessions.Tolerate(replica.WithoutWaiting(ctx), sessions.AnyFailure)
 }
 
 // maintenanceDue reports whether the browser has shown a new id for the first time, and whether it must get its cookie again.

@@ -211,7 +211,7 @@ func (s *Session) moveTo(ctx context.Context, place replica.Place, commit *repli
 	commit.Create, commit.Configure, commit.Idle = true, true, settings.Idle
 	commit.Lifetime = max(time.Millisecond, time.UnixMilli(settings.Deadline).Sub(sent))
 	var stamp replica.Stamp
-	err = s.admitted(ctx, commit, []string{from}, func() (err error) {
+	err = s.admitted(ctx, commit, []string{from}, func(ctx context.Context) (err error) {
 		stamp, err = s.manager.commitMarked(ctx, commit, movedFrom(from))
 		return err
 	})
@@ -241,7 +241,7 @@ func isMoveMark(name string) bool { return name == model.AttrMovedFrom || name =
 // commitMarked sends a commit with such an attribute, or without if the session has no room for it: a login must not fail for that.
 func (m *Manager) commitMarked(ctx context.Context, c *replica.Commit, mark replica.Change) (replica.Stamp, error) {
 	c.Changes = append(c.Changes, mark)
-	stamp, _, err := m.commit(ctx, c)
+	stamp, _, err := m.commit(sessions.Tolerate(ctx, sessions.TooLarge), c)
 	if errors.Is(err, replica.ErrTooLarge) {
 		c.Changes = c.Changes[:len(c.Changes)-1]
 		stamp, _, err = m.commit(ctx, c)

@@ -133,13 +133,13 @@ func (s *Session) keepFormer(ctx context.Context, commit *replica.Commit) error 
 	case leaves:
 		c := formerCopy{id: model.FormerID(commit.Key.ID), content: contentOf(base), successor: successor(commit.Renew, base.Settings.Deadline),
 			idle: base.Settings.Idle, lifetime: m.renewGrace}
-		if m.writeFormer(replica.WithoutWaiting(ctx), *commit, c) == nil { // The copy's slot is another one, and must not delay the login.
+		if m.writeFormer(optional(ctx), *commit, c) == nil { // The copy's slot is another one, and must not delay the login.
 			links = append(links, linkTo(commit.Key.ID))
 		}
 	}
 	if _, hasUndo := base.Get(model.AttrUndo); hasUndo && !defers { // obsolete after this commit
 		if c, deferred := deferredCopy(base, m.now()); deferred && !carried { // this request made the login
-			_ = m.writeFormer(replica.WithoutWaiting(ctx), *commit, c)
+			_ = m.writeFormer(optional(ctx), *commit, c)
 		}
 		links = append(links, replica.Change{Name: model.AttrUndo, Delete: true})
 	}
@@ -171,7 +171,7 @@ func (s *Session) confirmFormer(ctx context.Context, id string) error {
 
 // abandon destroys a session whose id no browser will be told. If that fails, the session expires unused.
 func (m *Manager) abandon(ctx context.Context, id string) {
-	_, _, _ = m.commit(ctx, &replica.Commit{Key: replica.Key{App: m.app, ID: id}, Destroy: true})
+	_, _, _ = m.commit(sessions.Tolerate(ctx, sessions.AnyFailure), &replica.Commit{Key: replica.Key{App: m.app, ID: id}, Destroy: true})
 }
 
 // linkTo returns the change that names the copy under a former id in a successor.

@@ -112,14 +112,14 @@ func (m *Manager) makeDeferred(ctx context.Context, id string) error {
 			continue
 		}
 		own := replica.Commit{Key: next.Key, NotAfter: time.Now().Add(m.timeout).UnixMilli(), Durability: m.durability}
-		if err := m.writeFormer(ctx, own, c); errors.Is(err, replica.ErrOverCapacity) {
+		if err := m.writeFormer(sessions.Tolerate(ctx, sessions.OverCapacity), own, c); errors.Is(err, replica.ErrOverCapacity) {
 			return replica.ErrDestroyed
 		} else if err != nil {
 			return err
 		}
 		// Otherwise the undo record could recreate the copy during the grace period, after another successor has ended it.
 		own.Changes = []replica.Change{{Name: model.AttrUndo, Delete: true}}
-		_, _, _ = m.commit(ctx, &own)
+		_, _, _ = m.commit(sessions.Tolerate(ctx, sessions.AnyFailure), &own)
 	}
 	return nil
 }

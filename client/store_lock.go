@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -125,7 +126,7 @@ const cancelTimeout = 300 * time.Millisecond
 func cancelLock(ctx context.Context, locker Locker, ask *replica.Lock) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cancelTimeout)
 	defer cancel()
-	_, _ = locker.Lock(ctx, &replica.Lock{Key: ask.Key, Release: true, Request: ask.Request})
+	_, _ = locker.Lock(sessions.Tolerate(ctx, sessions.AnyFailure), &replica.Lock{Key: ask.Key, Release: true, Request: ask.Request})
 }
 
 // newLock starts to renew a lock that was granted to the request sent at the given time.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/lua"
@@ -163,8 +164,9 @@ func loadScript(c *conn, r *request) {
 		}
 	}
 	// The stored scripts are a cache too: when it is full it is cleared, and if storing fails, other nodes reply NOSCRIPT.
-	if errors.Is(r.onScripts(c.ctx, datatype.Writes, s.SHA(), store), replica.ErrTooLarge) {
-		_ = r.onScripts(c.ctx, datatype.Writes, s.SHA(), func(v *datatype.Value) {
+	ctx := sessions.Tolerate(c.ctx, sessions.AnyFailure)
+	if errors.Is(r.onScripts(ctx, datatype.Writes, s.SHA(), store), replica.ErrTooLarge) {
+		_ = r.onScripts(ctx, datatype.Writes, s.SHA(), func(v *datatype.Value) {
 			v.Remove()
 			store(v)
 		})

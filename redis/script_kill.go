@@ -10,6 +10,7 @@ import (
 	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/events/feed"
 	"github.com/sessnode/sessnode/internal/events/pubsub"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/lua"
@@ -135,7 +136,7 @@ func (s *Server) followKillOrders(ctx context.Context) {
 		sleep.For(ctx, killPoll)
 		apps, isRunning := s.scriptRuns.busyApps()
 		// After an error the next round tries again.
-		_ = parallel.ForAll(apps, func(app string) error { return s.killIfOrdered(ctx, app) })
+		_ = parallel.ForAll(apps, func(app string) error { return s.killIfOrdered(sessions.Tolerate(ctx, sessions.AnyFailure), app) })
 		if isRunning {
 			background.Signal(s.scriptRuns.due)
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -109,7 +110,7 @@ func (ws *Watches) takeStale(slots int) (due, time.Duration) {
 // would have left a record.
 func (ws *Watches) checkSlot(ctx context.Context, slot uint32, watches map[string][]*watch) (againAfter time.Duration) {
 	for ids := range slices.Chunk(slices.Collect(maps.Keys(watches)), replica.ListMax) {
-		asking, cancel := context.WithTimeout(ctx, requestTimeout)
+		asking, cancel := context.WithTimeout(sessions.Tolerate(ctx, sessions.AnyFailure), requestTimeout)
 		res, err := ask(asking, ws.store, ws.app, slot, &replica.Listen{Check: ids})
 		cancel()
 		switch {
@@ -146,7 +147,7 @@ func (ws *Watches) checkEach(ctx context.Context, slot uint32, watches map[strin
 
 // peek returns nil if a session is live. It lists first, because a load would fetch the values, perhaps from the disk.
 func (ws *Watches) peek(ctx context.Context, slot uint32, id string) (replica.Result, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(sessions.Tolerate(ctx, sessions.AnyFailure), requestTimeout)
 	defer cancel()
 	res, err := ws.store.List(ctx, &replica.List{Slot: slot, App: ws.app, Prefix: id, After: id[:len(id)-1]})
 	if err == nil && !slices.Contains(res.IDs, id) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
@@ -244,6 +245,7 @@ func (s *Space) outcome(ctx context.Context, record replica.Key) (string, error)
 // deleteRecord deletes the record of an attempt that has no intents left. If that fails, the record expires.
 func (s *Space) deleteRecord(ctx context.Context, record replica.Key) {
 	deletion := []replica.Change{{Name: model.AttrOutcome, Delete: true}}
+	ctx = sessions.Tolerate(ctx, sessions.AnyFailure)
 	_, _ = s.commit(ctx, &replica.Commit{Key: record, Changes: deletion, Configure: true, Lifetime: time.Millisecond, Deadline: 1})
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/lua"
 	"github.com/sessnode/sessnode/redis/internal/parallel"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
@@ -87,7 +88,7 @@ func (a *attempt) completeCleared(ctx context.Context) error {
 
 // loadDeclared loads the keys of a script ahead. It waits for none, because the script may not use it.
 func (a *attempt) loadDeclared(ctx context.Context, names []Name) {
-	ctx = replica.WithoutWaiting(ctx)
+	ctx = sessions.Tolerate(replica.WithoutWaiting(ctx), sessions.AnyFailure)
 	_ = parallel.ForAll(names, func(n Name) error { // The run loads what is missing, and reports the error.
 		if a.space.large.has(n) {
 			return nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -68,7 +69,7 @@ func (s *Space) raiseFloor(ctx context.Context, f *Found) error {
 		c.Changes = append(c.Changes, mark)
 	}
 	c.Durability = replica.DurableDisk
-	res, err := s.commit(ctx, &c)
+	res, err := s.commit(sessions.Tolerate(ctx, sessions.FewCopies), &c)
 	if res.Status == replica.StatusNotEnoughCopies && res.Copies > 0 { // like a logout, it waits only for the disks that work
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/redis/internal/rules"
@@ -110,7 +111,11 @@ func (s *Space) writeInBatch(ctx context.Context, n Name, rule *rules.Rule, st *
 	}
 	w := &writer{space: s, name: n, rule: rule, steps: s.writers.first(n, most)}
 	defer func() { s.writers.leave(n, len(w.steps)) }()
-	err := w.run(ctx)
+	together := ctx
+	if len(w.steps) > 1 {
+		together = sessions.Tolerate(ctx, sessions.TooLarge|sessions.OverCapacity)
+	}
+	err := w.run(together)
 	batch := w.steps
 	_, unknown := errors.AsType[protocol.UnknownOutcome](err)
 	oneIsTooLarge := len(batch) > 1 && !unknown && (errors.Is(err, replica.ErrTooLarge) || errors.Is(err, replica.ErrOverCapacity))

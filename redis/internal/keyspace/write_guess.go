@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -23,7 +24,8 @@ func (w *writer) guess(ctx context.Context) (f Found, ok bool) {
 	}
 	// The commit checks the first generation, but only the pointer shows that there is no later one. An existing key does not depend on
 	// the pointer's slot, so the load does not wait for a failover.
-	res, err := s.store.Load(replica.WithoutWaiting(ctx), &replica.Load{Key: w.name.Pointer(), Peek: true})
+	ctx = sessions.Tolerate(replica.WithoutWaiting(ctx), sessions.AnyFailure)
+	res, err := s.store.Load(ctx, &replica.Load{Key: w.name.Pointer(), Peek: true})
 	return Found{Name: w.name}, replica.Gone(err) && !res.Partial
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
@@ -80,5 +81,6 @@ func awaitHold(ctx context.Context, waited time.Duration) time.Duration {
 // putHold puts a hold on a key. The commit is unconditional, so it cannot lose to other writers.
 func (s *Space) putHold(ctx context.Context, f *Found, token []byte) {
 	// If this fails, the next attempt runs without a hold, and reports whatever is wrong with the store.
+	ctx = sessions.Tolerate(ctx, sessions.AnyFailure)
 	_, _ = s.commit(ctx, &replica.Commit{Key: f.Session.Key, Changes: []replica.Change{{Name: model.AttrRedisHold, Value: token}}})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
@@ -38,12 +39,16 @@ func (w *writer) commitWithOwner(ctx context.Context, c *replica.Commit, v *data
 	if isSet {
 		c.Changes = o.AddTo(c.Changes, v.Stored)
 	}
-	res, err := w.space.commit(ctx, c)
 	var least rules.Owner
 	if o.IsNamed {
 		least = rules.Owner{User: o.User, Label: o.Label, Identity: o.Identity, IsNamed: true}
 	}
-	if isSet && o != least && errors.Is(err, replica.ErrTooLarge) && !mayHaveTakenEffect(&res, err) && (w.overflow || len(v.Edits) == 0) {
+	mayShrink := isSet && o != least && (w.overflow || len(v.Edits) == 0)
+	if !mayShrink {
+		return w.space.commit(ctx, c)
+	}
+	res, err := w.space.commit(sessions.Tolerate(ctx, sessions.TooLarge), c)
+	if errors.Is(err, replica.ErrTooLarge) && !mayHaveTakenEffect(&res, err) {
 		c.Changes = least.AddTo(c.Changes, v.Stored)
 		return w.space.commit(ctx, c)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/redis"
+	"github.com/sessnode/sessnode/replica"
 )
 
 // Visitors send the commands of PHP sessions and of a counter while a node's machine goes silent. Virtual time makes the limit on their
@@ -55,7 +56,45 @@ func TestSilentMachine(t *testing.T) {
 		if w.Client().Stats().Retries == 0 {
 			t.Error("no request was repeated: this shows nothing")
 		}
+		w.wantNoFailures()
 	})
+}
+
+// The proxy's probe fails while no node answers, and a hash outgrows the limit on attributes. Neither fails a command.
+func TestOnlyFailuresOfCommandsAreCounted(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		listener, stop := w.serveThreeNodes()
+		defer stop()
+		conn := listener.Dial()
+		defer conn.Close()
+		send := func(command string) string {
+			fmt.Fprintf(conn, "%s\r\n", command)
+			reply, _ := bufio.NewReader(conn).ReadString('\n') // The caller compares the reply.
+			return strings.TrimSpace(reply)
+		}
+		for i := range (replica.Limits{}).WithDefaults().AttrsMax + 1 {
+			if got := send(fmt.Sprintf("HSET cart item%d 1", i)); got != ":1" {
+				t.Fatalf("field %d: got %q", i, got)
+			}
+		}
+		for i := 1; i <= 3; i++ {
+			w.network.Isolate(host(i))
+		}
+		time.Sleep(3 * time.Second)
+		w.wantNoFailures()
+		if got := send("GET name"); w.Client().Failures()["unavailable"] != 1 {
+			t.Errorf("after the reply %q, the failures are %v, want one", got, w.Client().Failures())
+		}
+	})
+}
+
+func (w *world) wantNoFailures() {
+	w.t.Helper()
+	for cause, count := range w.Client().Failures() {
+		if count > 0 {
+			w.t.Errorf("%d requests count as failed with the cause %s, although no command has failed", count, cause)
+		}
+	}
 }
 
 // A node that is alone for two seconds restarts the slots of the others as empty. The proxy must not read from those when the node returns.
