@@ -23,6 +23,9 @@ import (
 	"github.com/sessnode/sessnode/node"
 )
 
+// membersWaitJSON is how long -json waits for the other members. Monitoring scripts often allow the whole command one second.
+const membersWaitJSON = 600 * time.Millisecond
+
 func statusCommand(std *display.Streams) *ffcli.Command {
 	flags := cli.NewFlags("status")
 	watch := flags.Bool("watch", false, "refresh every second, in place on a terminal")
@@ -36,7 +39,8 @@ func statusCommand(std *display.Streams) *ffcli.Command {
 		LongHelp: `The command needs the cluster key; a client key is not enough. Flags may also be given as SESSNODE_NODE and so on.
 
 The first line is the verdict on all members, as in the console. It does not change the exit code. With -json,
-verdict.level is "good", "warn", or empty while members are awaited.
+verdict.level is "good", "warn", or empty while members are awaited. The command waits 2 s for a silent member,
+or 0.6 s with -json.
 
 RTT, LOSS and RECONNECTS describe the link from the queried node to each member: the round-trip time, the packet loss in
 the last 30 s, and how often a lost connection was replaced. "at home" counts the slots that are on their preferred
@@ -81,8 +85,12 @@ EXAMPLE
 		if *watch {
 			return watchStatus(ctx, std, c, conn.OnlyNode())
 		}
+		membersWait := remote.PollTimeout
+		if asJSON {
+			membersWait = membersWaitJSON
+		}
 		asked := std.Waiting("asking " + conn.Nodes)
-		status, err := askStatus(ctx, c, conn.OnlyNode())
+		status, err := askStatus(ctx, c, conn.OnlyNode(), membersWait)
 		asked()
 		if err != nil {
 			return err
@@ -101,12 +109,12 @@ type clusterStatus struct {
 }
 
 // askStatus asks the node at addr, or else the first that answers. It asks the other members for the verdict and the backlogs.
-func askStatus(ctx context.Context, c *client.Client, addr string) (s clusterStatus, err error) {
+func askStatus(ctx context.Context, c *client.Client, addr string, membersWait time.Duration) (s clusterStatus, err error) {
 	document, err := c.Status(ctx, addr)
 	if err != nil {
 		return s, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, remote.PollTimeout)
+	ctx, cancel := context.WithTimeout(ctx, membersWait)
 	defer cancel()
 	s.members = remote.Values(remote.AskAll[node.Status](ctx, c, "status", ""))
 	document, err = report.WithClusterZones(document, s.members)
@@ -142,7 +150,7 @@ func (s clusterStatus) print(w io.Writer, seen *report.ETA) error {
 func watchStatus(ctx context.Context, std *display.Streams, c *client.Client, addr string) error {
 	var seen report.ETA
 	return std.Watch(ctx, func(ctx context.Context, w io.Writer) error {
-		status, err := askStatus(ctx, c, addr)
+		status, err := askStatus(ctx, c, addr, remote.PollTimeout)
 		if err != nil {
 			return err
 		}

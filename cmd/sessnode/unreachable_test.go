@@ -51,3 +51,27 @@ func TestUnreachableMemberIsNoSuccess(t *testing.T) {
 		t.Errorf("the export has left %v, %v, want only all.export.partial", files, err)
 	}
 }
+
+// The lease is so long that the paused node stays a member. A busy machine may delay any run, so the fastest one counts.
+func TestStatusAsJSONAnswersSoonBesideASilentMember(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := startCluster(t, 2, "-slots", "4", "-lease", "10s")
+	if err := c.Nodes[1].Pause(); err != nil {
+		t.Fatal(err)
+	}
+	defer c.Nodes[1].Kill()
+	var took time.Duration
+	for range 8 {
+		began := time.Now()
+		code, out, errOut := run(t, "status", "-json", "-node="+c.Founders.Addrs()[0])
+		took = time.Since(began)
+		if code != 0 || !strings.Contains(out, "no answer") {
+			t.Fatalf("exit code %d, want a verdict that names the silent member\n%s%s", code, out, errOut)
+		}
+		if took < time.Second {
+			return
+		}
+	}
+	t.Errorf("the answer took %v", took)
+}
