@@ -27,7 +27,6 @@ type benchOptions struct {
 	asJSON bool
 	check  bool
 	out    string
-	serve  string
 }
 
 // errTarget means that -check was given and a target was missed.
@@ -113,12 +112,14 @@ func (b *benchOptions) define(flags *flag.FlagSet) {
 	flags.StringVar(&b.out, "out", "", "`FILE` for the results as JSON; results of other scenarios in it are kept")
 	flags.StringVar(&b.Dir, "dir", "", "`DIR` for the nodes' logs, which are kept (default a temporary one)")
 	flags.StringVar(&b.Binary, "binary", "", "`FILE` with the sessnode binary to measure (default this one)")
-	flags.StringVar(&b.serve, "serve", "", "additional `flags` of every node, separated by spaces")
+	flags.Func("serve", "additional `flags` of every node, separated by spaces", func(text string) error {
+		b.Serve = append(b.Serve, strings.Fields(text)...)
+		return nil
+	})
 }
 
 // runBench runs scenarios and prints their results.
 func runBench(ctx context.Context, std *display.Streams, b benchOptions, scenarios []bench.Scenario) error {
-	b.Serve = strings.Fields(b.serve)
 	b.Say = func(format string, args ...any) {
 		fmt.Fprintf(std.Err, format+"\n", args...)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
 	"github.com/sessnode/sessnode/store"
@@ -60,7 +61,8 @@ func diskSubcommand(std *display.Streams, name, short, long string, run func(con
 	flags := cli.NewFlags(name)
 	var keyFile string
 	secret.DefineKeyFile(flags, &keyFile)
-	accept := flags.String("accept-key-files", "", "`FILES` with earlier cluster keys, comma-separated")
+	var accept flagvalue.List
+	flags.Var(&accept, "accept-key-files", "`FILES` with earlier cluster keys, comma-separated")
 	var localKeyFile string
 	var localAccept []string
 	settings.DefineLocal(flags, func(local settings.Local) {
@@ -89,7 +91,7 @@ func diskSubcommand(std *display.Streams, name, short, long string, run func(con
 			if key.IsClient() {
 				return wire.ErrClientKey
 			}
-			earlier, err := secret.ReadKeys(*accept)
+			earlier, err := secret.ReadKeys(string(accept))
 			if err != nil {
 				return err
 			}

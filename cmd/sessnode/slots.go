@@ -24,8 +24,8 @@ import (
 func slotsCommand(std *display.Streams) *ffcli.Command {
 	flags := cli.NewFlags("slots")
 	member := flags.String("member", "", "`NAME` of a member: show only slots for which it is primary, backup or a preferred replica")
-	var state string
-	flagvalue.DefineChoice(flags, &state, "state", "", "`STATES`, comma-separated: show only slots in one of these", node.SlotStates()...)
+	var state flagvalue.List
+	flagvalue.DefineChoices(flags, &state, "state", "`STATES`, comma-separated: show only slots in one of these", node.SlotStates()...)
 	return remote.Command(&ffcli.Command{
 		Name:       "slots",
 		ShortUsage: "sessnode slots [flags]",
@@ -48,7 +48,7 @@ EXAMPLE
   sessnode slots -member node-2 -json`,
 		FlagSet: flags,
 	}, func(ctx context.Context, conn remote.Flags, asJSON bool) error {
-		wanted, err := slotFilter(*member, state)
+		wanted, err := slotFilter(*member, string(state))
 		if err != nil {
 			return err
 		}

@@ -249,3 +249,58 @@ func TestAdviceOnSettingsWorks(t *testing.T) {
 		}
 	}
 }
+
+// Every flag that takes a list adds up when it is repeated, and together they replace the default, the environment and the file.
+func TestRepeatedListsAddUp(t *testing.T) {
+	enterHome(t)
+	lists := map[string][2]string{
+		"join": {"a:1", "b:2"}, "node": {"a:1", "b:2"}, "accept-key-files": {"a.key", "b.key"}, "state": {"dead", "sole"},
+		"kinds": {"created", "expired"}, "quota": {"a=1:0", "b=2:0"}, "limits": {"attributes=5", "conns=7"},
+		"redis-sessions": {"express", "flask-session"}, "redis-rules": {"final=a*", "final=b*"},
+	}
+	for _, f := range allFlags() {
+		items, isList := lists[f.Name]
+		if !isList || f.kind == "NAME" { // The -join of ring takes one name.
+			if flagvalue.IsList(f.Flag) || strings.Contains(f.Usage, "comma-separated") {
+				t.Errorf("%v takes a list, and this test lacks it", f)
+			}
+			continue
+		}
+		want := items[0] + "," + items[1]
+		if got, err := f.valueAfter("-"+f.Name, items[0], "-"+f.Name, items[1]); got != want || err != nil {
+			t.Errorf("%v: got %q, %v, want %q", f, got, err, want)
+		}
+	}
+
+	join := commandFlag{command: []string{"serve"}, Flag: &flag.Flag{Name: "join"}, hasEnvironment: true}
+	t.Setenv("SESSNODE_JOIN", "variable:1")
+	writeFile(t, "lists.toml", "join = ['file:1']")
+	for args, want := range map[string]string{
+		"-join=a:1 -join=b:1,a:1":        "a:1,b:1",
+		"-join=a:1 -join= -join=b:1":     "a:1,b:1",
+		"-join=a:1 -join=none -join=b:1": "b:1",
+	} {
+		if got, err := join.valueAfter(strings.Fields(args + " -config=lists.toml")...); got != want || err != nil {
+			t.Errorf("%s: got %q, %v, want %q", args, got, err, want)
+		}
+	}
+}
+
+// The packaged settings take the rules from the nodes, unless the proxy is given libraries of its own.
+func TestLibrariesReplaceTheWordClusterOfAFile(t *testing.T) {
+	for libraries, wantRules := range map[string]string{"": "cluster", "none": "cluster", "express": ""} {
+		t.Setenv("SESSNODE_REDIS_SESSIONS", libraries)
+		flags, _ := proxyProgram()
+		if err := flags.Set("config", "../../examples/proxy.toml"); err != nil {
+			t.Fatal(err)
+		}
+		_, warnings, err := settings.Resolve(flags, proxyProgram)
+		if got := flags.Lookup("redis-rules").Value.String(); got != wantRules || err != nil {
+			t.Errorf("with the libraries %q, the rules are %q, %v, want %q", libraries, got, err, wantRules)
+		}
+		isWarned := strings.Contains(strings.Join(warnings, ""), "redis-rules has no effect, because SESSNODE_REDIS_SESSIONS")
+		if isWarned != (wantRules == "") {
+			t.Errorf("with the libraries %q, the warnings are %q", libraries, warnings)
+		}
+	}
+}

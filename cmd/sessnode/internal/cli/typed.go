@@ -35,13 +35,18 @@ type typedValue struct {
 	flag       flag.Flag // with the real value
 	mayBeEmpty bool
 	warnings   io.Writer
+	isGiven    bool
 }
 
 // Set implements flag.Value.
 func (v *typedValue) Set(text string) error {
-	if strings.TrimSpace(text) == "" && !v.mayBeEmpty {
+	switch isEmpty := strings.TrimSpace(text) == ""; {
+	case isEmpty && !v.mayBeEmpty:
 		return errors.New("it is empty, perhaps from an unset variable: give a value, or leave the flag out")
+	case isEmpty && v.isGiven && flagvalue.IsList(&v.flag): // An unset variable adds nothing. Only the word none clears a list.
+		return nil
 	}
+	v.isGiven = true
 	text, err := flagvalue.Normalize(&v.flag, text)
 	if err != nil {
 		return err
@@ -66,7 +71,7 @@ func parseTyped(c *ffcli.Command, name string, args []string) error {
 		c.FlagSet.Usage = func() {}
 	}()
 	c.FlagSet.VisitAll(func(f *flag.Flag) {
-		f.Value = &typedValue{*f, mayBeEmpty(command, f.Name), warnings}
+		f.Value = &typedValue{flag: *f, mayBeEmpty: mayBeEmpty(command, f.Name), warnings: warnings}
 	})
 	defer c.FlagSet.VisitAll(func(f *flag.Flag) { f.Value = f.Value.(*typedValue).flag.Value })
 	if at := slices.Index(args, "--"); at >= 0 && takesPath(c) {

@@ -1,6 +1,7 @@
 package flagvalue
 
 import (
+	"flag"
 	"strings"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
@@ -19,7 +20,7 @@ func (a *Address) Set(text string) error {
 // String implements flag.Value.
 func (a *Address) String() string { return string(*a) }
 
-// AddressList is the value of a flag that takes several addresses.
+// AddressList is the value of a flag that takes several addresses. It adds up as a [List] does.
 type AddressList string
 
 // Set implements flag.Value.
@@ -28,8 +29,7 @@ func (l *AddressList) Set(text string) error {
 	for i, addr := range all {
 		all[i] = hostport.WithPort(addr, wire.PortDefault)
 	}
-	*l = AddressList(strings.Join(all, ","))
-	return nil
+	return (*List)(l).Set(strings.Join(all, ","))
 }
 
 // String implements flag.Value.
@@ -37,3 +37,30 @@ func (l *AddressList) String() string { return string(*l) }
 
 // IsList marks a flag that may be an array in a settings file.
 func (l *AddressList) IsList() {}
+
+// DefineAddresses registers a flag for an [AddressList]. The first address that is given replaces the default.
+func DefineAddresses(flags *flag.FlagSet, list *string, name, usual, usage string) {
+	*list = usual
+	flags.Var(&addressesOrDefault{list: list}, name, usage)
+}
+
+type addressesOrDefault struct {
+	AddressList // AddressList has what was given.
+
+	list *string // list has the value in effect.
+}
+
+// Set implements flag.Value.
+func (a *addressesOrDefault) Set(text string) error {
+	err := a.AddressList.Set(text)
+	*a.list = string(a.AddressList)
+	return err
+}
+
+// String implements flag.Value. Package flag also calls it on the zero value.
+func (a *addressesOrDefault) String() string {
+	if a.list == nil {
+		return ""
+	}
+	return *a.list
+}

@@ -39,3 +39,26 @@ func DefineChoice(flags *flag.FlagSet, value *string, name, defaultValue, usage 
 	*value = defaultValue
 	flags.Var(choice{value, words}, name, usage)
 }
+
+// choices is the value of a flag that takes a [List] of a few words. The code that uses the flag validates them.
+type choices struct {
+	*List
+
+	words []string
+}
+
+// String implements flag.Value.
+func (c choices) String() string {
+	if c.List == nil {
+		return ""
+	}
+	return c.List.String()
+}
+
+// Choices returns the words for completion.
+func (c choices) Choices() []string { return c.words }
+
+// DefineChoices registers a flag that takes any number of a few words.
+func DefineChoices(flags *flag.FlagSet, value *List, name, usage string, words ...string) {
+	flags.Var(choices{value, words}, name, usage)
+}

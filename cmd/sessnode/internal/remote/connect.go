@@ -32,7 +32,7 @@ type Flags struct {
 	Nodes   string
 	App     string
 	KeyFile string
-	Accept  flagvalue.FileList
+	Accept  flagvalue.List
 	tls     secret.TLSFiles
 	Timeout time.Duration
 	// LocalApp is the application that the settings name, if they are a proxy's. Commands do not take it for App.
@@ -60,8 +60,7 @@ func (c *Flags) Define(flags *flag.FlagSet) {
 
 // DefineWithoutLocal registers the flags of a server, which must not borrow a node's key.
 func (c *Flags) DefineWithoutLocal(flags *flag.FlagSet) {
-	c.Nodes = node.ListenDefault
-	flags.Var((*flagvalue.AddressList)(&c.Nodes), "node", "`ADDRESS` of a node, or a comma-separated list of nodes to try")
+	flagvalue.DefineAddresses(flags, &c.Nodes, "node", node.ListenDefault, "`ADDRESS` of a node, or a comma-separated list of nodes to try")
 	flagvalue.DefineDuration(flags, &c.Timeout, "timeout", TimeoutDefault, "how long to wait for an answer")
 	secret.DefineKeyFile(flags, &c.KeyFile)
 	secret.DefineAcceptKeys(flags, &c.Accept)

@@ -13,7 +13,7 @@ import (
 const PasswordRemedy = "remove it, and put it into PGPASSWORD, or into the file that PGPASSFILE names (default ~/.pgpass)"
 
 // CheckFileNames returns an error if a key was given in place of the name of a key file.
-func CheckFileNames(keyFile string, accept flagvalue.FileList) error {
+func CheckFileNames(keyFile string, accept flagvalue.List) error {
 	if IsKey(keyFile) || IsKey(string(accept)) {
 		return exit.Configf("a key was given instead of a file name: put the key into a file, and name that file")
 	}

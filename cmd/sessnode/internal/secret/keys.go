@@ -33,7 +33,7 @@ func DefineKeyFile(flags *flag.FlagSet, file *string) {
 }
 
 // DefineAcceptKeys registers -accept-key-files.
-func DefineAcceptKeys(flags *flag.FlagSet, files *flagvalue.FileList) {
+func DefineAcceptKeys(flags *flag.FlagSet, files *flagvalue.List) {
 	flags.Var(files, "accept-key-files", "`FILES` with additional keys to accept during key rotation, comma-separated")
 }
 

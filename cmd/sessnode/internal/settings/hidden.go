@@ -18,9 +18,10 @@ func (from Origins) hiddenWarnings(flags *flag.FlagSet, program Program, file st
 		if err == nil && ofFile.Lookup(e.Name).Value.String() == flags.Lookup(e.Name).Value.String() {
 			continue
 		}
-		source, remedy := from[e.Name], "change that variable"
+		winner := from.overriding(e, flags)
+		source, remedy := from[winner], "change that variable"
 		if source == originFlag {
-			source, remedy = "the flag -"+e.Name, "change that flag (for a service, with 'systemctl edit --full')"
+			source, remedy = "the flag -"+winner, "change that flag (for a service, with 'systemctl edit --full')"
 		}
 		all = append(all, fmt.Sprintf("%s:%d: %s has no effect, because %s has another value: remove the line, or %s",
 			file, e.Line, e.Name, source, remedy))

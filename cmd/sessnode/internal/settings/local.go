@@ -81,7 +81,7 @@ func readLocal(file string) Local {
 		return l
 	}
 	entries, mistakes, err := readSettings(file, l.flags)
-	for _, e := range slices.DeleteFunc(entries, func(e Entry) bool { return e.bad || l.from[e.Name] != "" }) {
+	for _, e := range slices.DeleteFunc(entries, func(e Entry) bool { return e.bad || l.from.overriding(e, l.flags) != "" }) {
 		if err := flagvalue.Set(l.flags, e.Name, e.Value); err != nil {
 			mistakes = append(mistakes, badValue(e, l.flags, err))
 			continue

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
@@ -72,8 +73,9 @@ func (from Origins) AddFile(flags *flag.FlagSet, file string) (overridden []Entr
 	if len(mistakes) > 0 {
 		return nil, mistakeError(file, mistakes[0], flags)
 	}
+	given := maps.Clone(from)
 	for _, e := range entries {
-		if from[e.Name] != "" {
+		if given.overriding(e, flags) != "" {
 			overridden = append(overridden, e)
 			continue
 		}
@@ -83,6 +85,19 @@ func (from Origins) AddFile(flags *flag.FlagSet, file string) (overridden []Entr
 		from[e.Name] = fmt.Sprintf("%s:%d", file, e.Line)
 	}
 	return overridden, nil
+}
+
+// overriding returns the setting that takes the place of a file's entry, or "". The word cluster in redis-rules stands for the libraries too,
+// so libraries from a flag or a variable replace it.
+func (from Origins) overriding(e Entry, flags *flag.FlagSet) string {
+	const libraries = "redis-sessions"
+	switch {
+	case from[e.Name] != "":
+		return e.Name
+	case e.Name == "redis-rules" && flagvalue.NamesCluster(e.Value) && from[libraries] != "" && flags.Lookup(libraries).Value.String() != "":
+		return libraries
+	}
+	return ""
 }
 
 // mistakeError returns the error for a mistake in a settings file. A proxy that was given a node's file would learn nothing from
