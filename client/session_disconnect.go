@@ -3,9 +3,11 @@ package client
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/replica"
 )
 
 // outlastVisitor returns a context that ends with ctx, unless the request itself was cancelled, as it is when the visitor disconnects. So
@@ -28,19 +30,41 @@ func (s *Session) outlastVisitor(ctx context.Context) (_ context.Context, releas
 	}
 }
 
-// outlastVisitorBriefly is outlastVisitor for a wait that has no other limit. It ends ManagerConfig.Timeout after the disconnect.
-func (s *Session) outlastVisitorBriefly(ctx context.Context) (_ context.Context, release func()) {
-	lasting, releaseLasting := s.outlastVisitor(ctx)
-	brief, cancel := context.WithCancel(lasting)
-	stopWatching := context.AfterFunc(ctx, func() {
-		sleep.For(brief, s.manager.timeout)
-		cancel()
-	})
-	return brief, func() {
-		stopWatching()
-		cancel()
-		releaseLasting()
+// yieldingPause is the time between two attempts of a request that lets others go first.
+const yieldingPause = 100 * time.Millisecond
+
+// acquire is [Acquire] for a request whose visitor may disconnect. Nobody waits for that request any more, so it leaves the queue, and
+// takes the lock only when nobody else wants it. A lock that is never free must not cost its change, so it returns to the queue after
+// ManagerConfig.Timeout.
+func (s *Session) acquire(ctx context.Context, key replica.Key, o LockOptions) (*Lock, error) {
+	lasting, release := s.outlastVisitor(ctx)
+	defer release()
+	store := s.manager.store
+	if o.Wait < 0 {
+		return Acquire(lasting, store, key, o)
 	}
+	if !s.isCancelledByVisitor(ctx) {
+		held, err := Acquire(ctx, store, key, o)
+		if err == nil || !s.isCancelledByVisitor(ctx) {
+			return held, err
+		}
+	}
+	atOnce := o
+	atOnce.Wait = -1
+	for until := time.Now().Add(s.manager.timeout); time.Now().Before(until); {
+		held, err := Acquire(lasting, store, key, atOnce)
+		if !errors.Is(err, ErrLocked) {
+			return held, err
+		}
+		sleep.For(lasting, yieldingPause) // If lasting has ended, the next attempt reports that.
+	}
+	o.Wait = max(o.Wait, s.manager.timeout)
+	return Acquire(lasting, store, key, o)
+}
+
+// isCancelledByVisitor reports whether ctx is cancelled together with the request.
+func (s *Session) isCancelledByVisitor(ctx context.Context) bool {
+	return errors.Is(ctx.Err(), context.Canceled) && errors.Is(s.requestErr(), context.Canceled)
 }
 
 // isCancelledByHandler reports whether ctx is cancelled although the request is not.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -116,11 +117,72 @@ func TestDisconnectLimitsAnEndlessWaitForALock(t *testing.T) {
 			must(t, lock(ctx, m, s))
 			began := time.Now()
 			err := request(cancelledAfter(t.Context(), time.Minute), lock)
-			if waited := time.Since(began); err == nil || waited < time.Minute || waited > time.Minute+10*time.Second {
+			if waited := time.Since(began); err == nil || waited < time.Minute || waited > time.Minute+11*time.Second {
 				t.Errorf("got %v after %v, want an error soon after the disconnect", err, waited)
 			}
 			return nil
 		}))
+	})
+}
+
+// slowPage holds the lock for most of the time that others wait for it, and counts its runs in the session.
+func slowPage(ctx context.Context, _ *client.Manager, s *client.Session) error {
+	if _, err := s.Lock(ctx, client.LockOptions{Wait: 2 * time.Second}); err != nil {
+		return err
+	}
+	time.Sleep(1700 * time.Millisecond)
+	runs, err := client.Get[int](s, "runs")
+	return errors.Join(err, client.Set(s, "runs", runs+1))
+}
+
+func TestAbandonedReloadsLetTheLastOneGoFirstAndLoseNoChange(t *testing.T) {
+	const reloads = 4
+	for _, patience := range []time.Duration{slowLoadTime / 2, 100 * time.Millisecond, 900 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			request := asAnn(t)
+			var abandoned sync.WaitGroup
+			for range reloads {
+				ctx := cancelledAfter(t.Context(), patience)
+				abandoned.Go(func() {
+					if err := request(ctx, slowPage); err != nil {
+						t.Errorf("a request that was abandoned after %v = %v", patience, err)
+					}
+				})
+				time.Sleep(patience + time.Millisecond)
+			}
+			if err := request(t.Context(), slowPage); err != nil {
+				t.Errorf("the last request, with a reload every %v = %v", patience, err)
+			}
+			abandoned.Wait()
+			must(t, request(t.Context(), func(_ context.Context, _ *client.Manager, s *client.Session) error {
+				runs, err := client.Get[int](s, "runs")
+				if runs != reloads+1 {
+					t.Errorf("got %d changes, want %d", runs, reloads+1)
+				}
+				return err
+			}))
+		})
+	}
+}
+
+func TestAbandonedLogoutGetsALockThatIsNeverFree(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		request := asAnn(t)
+		busy, stop := context.WithTimeout(t.Context(), time.Minute)
+		var tabs sync.WaitGroup
+		for range 2 {
+			tabs.Go(func() {
+				for busy.Err() == nil {
+					_ = request(t.Context(), slowPage) // It fails after the logout.
+					time.Sleep(time.Millisecond)
+				}
+			})
+		}
+		time.Sleep(time.Second)
+		err := request(cancelledAfter(t.Context(), 100*time.Millisecond), waysToLogOut["Lock"])
+		stop()
+		tabs.Wait()
+		must(t, err)
 	})
 }
 

@@ -14,7 +14,10 @@ import (
 //
 // The lock is renewed while the handler runs, and released after the response is committed. To release it earlier, call
 // [Session.Commit] and then [Lock.Release]. Calling Lock again returns the same lock, even if it was lost, unless it was released.
-// Only one goroutine per request may call Lock. If o.Wait sets no limit, the wait ends ManagerConfig.Timeout after the visitor has disconnected.
+// Only one goroutine per request may call Lock.
+//
+// Once the visitor has disconnected, the request lets all others go first for ManagerConfig.Timeout. Then it waits in the queue for o.Wait
+// or that timeout, whichever is longer.
 //
 // Values that Get returned earlier are no longer tracked; see [Tracking]. Requests that do not lock are not excluded; their changes
 // are merged by attribute.
@@ -31,12 +34,6 @@ func (s *Session) Lock(ctx context.Context, o LockOptions) (*Lock, error) {
 	if err := s.ensureLoaded(); err != nil {
 		return nil, err
 	}
-	outlast := s.outlastVisitor
-	if o.Wait == 0 {
-		outlast = s.outlastVisitorBriefly
-	}
-	ctx, release := outlast(ctx)
-	defer release()
 	if err := s.keepChanges(ctx); err != nil {
 		return nil, err
 	}
@@ -44,7 +41,7 @@ func (s *Session) Lock(ctx context.Context, o LockOptions) (*Lock, error) {
 	if held != nil || err != nil {
 		return held, err
 	}
-	held, err = Acquire(ctx, s.manager.store, replica.Key{App: s.manager.app, ID: id}, o)
+	held, err = s.acquire(ctx, replica.Key{App: s.manager.app, ID: id}, o)
 	if err != nil {
 		return nil, err
 	}
@@ -76,6 +73,8 @@ func (s *Session) lockable() (id string, held *Lock, err error) {
 // keepChanges makes the handler's changes to returned values pending, see [Tracking]. After the lock the values are no
 // longer tracked.
 func (s *Session) keepChanges(ctx context.Context) error {
+	ctx, release := s.outlastVisitor(ctx)
+	defer release()
 	ctx, cancel, err := s.withTimeout(ctx)
 	if err != nil {
 		return err
