@@ -39,7 +39,7 @@ func New(store client.Store) *Storage {
 }
 
 // Storage is a fiber.Storage. It is safe for concurrent use. Methods without a context use the time limit of the
-// client.Store. The others also observe the context's deadline, but go on if it is cancelled.
+// client.Store.
 type Storage struct{ target adapter.Target }
 
 // GetWithContext returns a copy of the last value written under a key. For an expired, deleted or unknown key it

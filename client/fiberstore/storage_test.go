@@ -65,17 +65,28 @@ func TestStorage(t *testing.T) {
 	}
 }
 
-func TestDisconnectLosesNoChangeAndNoLogout(t *testing.T) {
-	gone, hangUp := context.WithCancel(t.Context())
-	hangUp()
+// fasthttp reports no disconnect, so a cancellation is always the application's.
+func TestCancellationStopsEveryMethod(t *testing.T) {
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
 	store := clienttest.NewStore()
 	s := fiberstore.New(store)
-	err := errors.Join(s.SetWithContext(gone, "ann", []byte("1"), 0), s.SetWithContext(gone, "bob", []byte("2"), 0), s.DeleteWithContext(gone, "bob"))
-	if err != nil || store.Sessions() != 1 {
-		t.Fatalf("got %d sessions and %v, want 1", store.Sessions(), err)
+	if err := s.Set("ann", []byte("1"), 0); err != nil {
+		t.Fatal(err)
 	}
-	if err := s.ResetWithContext(gone); err != nil || store.Sessions() != 0 {
-		t.Errorf("the reset has left %d sessions: %v", store.Sessions(), err)
+	_, getErr := s.GetWithContext(cancelled, "ann")
+	for method, err := range map[string]error{
+		"Get":    getErr,
+		"Set":    s.SetWithContext(cancelled, "bob", []byte("2"), 0),
+		"Delete": s.DeleteWithContext(cancelled, "ann"),
+		"Reset":  s.ResetWithContext(cancelled),
+	} {
+		if !errors.Is(err, context.Canceled) {
+			t.Errorf("%s = %v, want the cancellation", method, err)
+		}
+	}
+	if got := store.Sessions(); got != 1 {
+		t.Errorf("got %d sessions, want 1", got)
 	}
 }
 

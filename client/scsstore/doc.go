@@ -16,7 +16,7 @@
 // replica.ErrTooLarge.
 //
 // SessionManager.Iterate loads every session of the application. Give scs its own application: sessions that it did not
-// create have no token and are omitted.
+// create have no token and are omitted. A cancellation stops it, so a handler that must finish passes context.WithoutCancel(r.Context()).
 //
 // The caller closes the client.
 package scsstore

@@ -37,8 +37,8 @@ func New(store client.Store) *Store {
 }
 
 // Store is an scs.Store, scs.CtxStore and scs.IterableStore. It is safe for concurrent use. Methods without a context
-// use the time limit of the client.Store. The others also observe the context's deadline, but go on if it is cancelled, so that a
-// visitor who disconnects loses no change and no logout.
+// use the time limit of the client.Store. FindCtx, CommitCtx and DeleteCtx go on if the context of a net/http request is
+// cancelled, so that a visitor who disconnects loses no change and no logout. They still observe its deadline.
 type Store struct{ target adapter.Target }
 
 // errNoToken is not expected from scs, which gives every session a token before it commits.

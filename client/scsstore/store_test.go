@@ -192,20 +192,69 @@ func TestStore(t *testing.T) {
 	}
 }
 
-func TestDisconnectLosesNoChangeAndNoLogout(t *testing.T) {
-	gone, hangUp := context.WithCancel(t.Context())
-	hangUp()
+// afterHangUp runs a handler in a real server, once its visitor has disconnected.
+func afterHangUp(t *testing.T, cookie *http.Cookie, handler http.Handler) {
+	ctx, hangUp := context.WithCancel(t.Context())
+	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		hangUp()
+		<-r.Context().Done()
+		handler.ServeHTTP(w, r)
+	}))
+	defer site.Close() // It waits for the handler.
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, site.URL, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.AddCookie(cookie)
+	if _, err := site.Client().Do(r); !errors.Is(err, context.Canceled) {
+		t.Fatalf("the request = %v, want a disconnect", err)
+	}
+}
+
+func TestDisconnectLosesNoChangeAndNoLogoutButStopsIterate(t *testing.T) {
 	store := clienttest.NewStore()
 	sessions := scs.New()
 	sessions.Store = scsstore.New(store)
-	sessions.LoadAndSave(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		sessions.Put(r.Context(), "user", "ann")
-	})).ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(gone, http.MethodPost, "/", nil))
+	cookie := &http.Cookie{Name: sessions.Cookie.Name, Value: "unknown"}
+	afterHangUp(t, cookie, sessions.LoadAndSave(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if err := sessions.RenewToken(r.Context()); err != nil {
+			t.Error(err)
+		}
+		cookie.Value = sessions.Token(r.Context())
+	})))
 	if got := store.Sessions(); got != 1 {
 		t.Fatalf("the login has left %d sessions, want 1", got)
 	}
-	if err := sessions.Iterate(gone, sessions.Destroy); err != nil || store.Sessions() != 0 {
-		t.Errorf("the logout has left %d sessions: %v", store.Sessions(), err)
+	afterHangUp(t, cookie, sessions.LoadAndSave(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if err := sessions.Iterate(r.Context(), sessions.Destroy); !errors.Is(err, context.Canceled) {
+			t.Errorf("Iterate = %v, want the cancellation", err)
+		}
+		if err := sessions.Destroy(r.Context()); err != nil {
+			t.Error(err)
+		}
+	})))
+	if got := store.Sessions(); got != 0 {
+		t.Errorf("the logout has left %d sessions", got)
+	}
+}
+
+func TestCancellationStopsAJobInTheMiddleOfIterate(t *testing.T) {
+	store := clienttest.NewStore()
+	sessions := scs.New()
+	sessions.Store = scsstore.New(store)
+	for range 3 {
+		sessions.LoadAndSave(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			sessions.Put(r.Context(), "user", "ann")
+		})).ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "/", nil))
+	}
+	job, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	err := sessions.Iterate(job, func(ctx context.Context) error {
+		defer cancel()
+		return sessions.Destroy(ctx)
+	})
+	if !errors.Is(err, context.Canceled) || store.Sessions() != 2 {
+		t.Errorf("got %v and %d sessions, want the cancellation and 2", err, store.Sessions())
 	}
 }
 

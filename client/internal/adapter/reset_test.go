@@ -3,6 +3,8 @@ package adapter
 import (
 	"context"
 	"errors"
+	"net"
+	"net/http"
 	"testing"
 
 	"github.com/sessnode/sessnode/client/clienttest"
@@ -35,5 +37,29 @@ func TestResetFollowsNewIDs(t *testing.T) {
 		if left := store.Sessions(); !errors.Is(err, want) || err == nil && left > 0 {
 			t.Errorf("%d renewals: got %v with %d sessions left, want %v", renewals, err, left, want)
 		}
+	}
+}
+
+// cancelling calls cancel just before each commit.
+type cancelling struct {
+	*clienttest.Store
+	cancel func()
+}
+
+func (c cancelling) Commit(ctx context.Context, commit *replica.Commit) (replica.Result, error) {
+	c.cancel()
+	return c.Store.Commit(ctx, commit)
+}
+
+func TestResetStopsEvenInARequest(t *testing.T) {
+	store := clienttest.NewStore()
+	request, cancel := context.WithCancel(context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{}))
+	defer cancel()
+	if err := (Target{Store: store, App: "test"}).Write(request, "token", []byte("v"), 0); err != nil {
+		t.Fatal(err)
+	}
+	err := Target{Store: cancelling{store, cancel}, App: "test"}.Reset(request)
+	if left := store.Sessions(); !errors.Is(err, context.Canceled) || left != 1 {
+		t.Errorf("got %v with %d sessions left, want the cancellation and 1", err, left)
 	}
 }

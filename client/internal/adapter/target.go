@@ -6,14 +6,15 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"net/http"
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
-// Target says where an adapter keeps its sessions, and how. Its methods observe the deadline of a context but not its cancellation,
-// because session libraries pass them the request's context.
+// Target says where an adapter keeps its sessions, and how. A visitor's disconnect stops none of its methods for a single session,
+// but every cancellation stops [Target.All] and [Target.Reset].
 type Target struct {
 	Store      client.Store
 	App        string // App is the namespace of the sessions. The default is the store's, or client.AppDefault.
@@ -51,12 +52,12 @@ func (t Target) Load(ctx context.Context, id string) (*replica.Session, error) {
 
 // Look reads a session.
 func (t Target) Look(ctx context.Context, id string) (Found, error) {
+	ctx, release := outlastVisitor(ctx)
+	defer release()
 	return t.load(ctx, &replica.Load{Key: replica.Key{App: t.App, ID: id}})
 }
 
 func (t Target) load(ctx context.Context, l *replica.Load) (Found, error) {
-	ctx, release := sessions.IgnoreCancel(ctx)
-	defer release()
 	res, err := t.Store.Load(ctx, l)
 	switch err = cmp.Or(err, res.Err()); { // older stores report a rejection only in the Result
 	case errors.Is(err, replica.ErrDestroyed):
@@ -74,8 +75,12 @@ const commitsMax = 3
 // another may have applied it, Commit retries it with the same request id, so that it takes effect once. The error is
 // that of the store.
 func (t Target) Commit(ctx context.Context, c replica.Commit) error {
-	ctx, release := sessions.IgnoreCancel(ctx)
+	ctx, release := outlastVisitor(ctx)
 	defer release()
+	return t.commit(ctx, c)
+}
+
+func (t Target) commit(ctx context.Context, c replica.Commit) error {
 	c.Key.App, c.Durability = t.App, t.Durability
 	request, err := replica.NewRequestID(rand.Reader)
 	if err != nil {
@@ -102,4 +107,13 @@ func isOneSided(err error) bool {
 // Destroy ends a session permanently, even an unknown one.
 func (t Target) Destroy(ctx context.Context, id string) error {
 	return t.Commit(ctx, replica.Commit{Key: replica.Key{ID: id}, Destroy: true})
+}
+
+// outlastVisitor drops the cancellation of a context that comes from a request of net/http, which is cancelled when its visitor
+// disconnects. The servers of HTTP/1, HTTP/2 and HTTP/3 all put their address into it. fasthttp reports no disconnect.
+func outlastVisitor(ctx context.Context) (_ context.Context, release func()) {
+	if ctx.Value(http.LocalAddrContextKey) == nil {
+		return ctx, func() {}
+	}
+	return sessions.IgnoreCancel(ctx)
 }

@@ -73,8 +73,6 @@ func (t Target) Write(ctx context.Context, token string, value []byte, lifetime 
 // Errors: client.ErrPartial while a member is unreachable, because scs logs a user out everywhere by going through this list;
 // errors.ErrUnsupported for a store that cannot list; otherwise those of the store.
 func (t Target) All(ctx context.Context) (map[string][]byte, error) {
-	ctx, release := sessions.IgnoreCancel(ctx)
-	defer release()
 	found, err := sessions.OfApp(ctx, t.Store, t.App, "")
 	if err == nil && found.Partial {
 		err = client.ErrPartial
@@ -103,8 +101,6 @@ func (t Target) All(ctx context.Context) (map[string][]byte, error) {
 // Reset ends every session of the application permanently, including those that the adapter did not create. A session that begins
 // during the call may survive. Errors: replica.ErrChanged if sessions kept getting new ids, and as for All; then some may be left.
 func (t Target) Reset(ctx context.Context) error {
-	ctx, release := sessions.IgnoreCancel(ctx)
-	defer release()
 	anyPartial := false
 	err := sessions.Repeat(func() (settled bool, err error) {
 		found, err := sessions.OfApp(ctx, t.Store, t.App, "")
@@ -113,7 +109,7 @@ func (t Target) Reset(ctx context.Context) error {
 		}
 		anyPartial, settled = anyPartial || found.Partial, true
 		for _, id := range found.IDs {
-			if err := t.Destroy(ctx, id); err != nil {
+			if err := t.commit(ctx, replica.Commit{Key: replica.Key{ID: id}, Destroy: true}); err != nil {
 				return false, err
 			}
 			fate, err := sessions.FateOf(ctx, t.Store, replica.Key{App: t.App, ID: id})
@@ -132,7 +128,7 @@ func (t Target) Reset(ctx context.Context) error {
 
 // CheckReach returns client.ErrPartial if a member is unreachable.
 func (t Target) CheckReach(ctx context.Context) error {
-	ctx, release := sessions.IgnoreCancel(ctx)
+	ctx, release := outlastVisitor(ctx)
 	defer release()
 	res, err := t.Store.Load(ctx, &replica.Load{Key: replica.Key{App: t.App, ID: ID("")}, Peek: true})
 	if res.Partial {
