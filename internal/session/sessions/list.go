@@ -75,18 +75,14 @@ func ofEach[T any](parts []T, list func(T) (Listing, error)) (all Listing, err e
 	return all, nil
 }
 
-// PrincipalsOf returns the forms in which a user's name may be stored. The Java libraries store the hash of a name that is too long, or
-// that looks like a hash.
+// PrincipalsOf returns the forms in which a user's name may be stored. The Java libraries store the digest of a name that may hold a
+// secret, is too long, or looks like a digest.
 func PrincipalsOf(user string) (forms []string) {
-	const hashed = "sha256:"
 	if len(user) <= replica.PrincipalLenMax {
 		forms = append(forms, user)
 	}
-	if len(forms) == 0 || strings.HasPrefix(user, hashed) {
-		sum := sha256.Sum256([]byte(user))
-		forms = append(forms, hashed+hex.EncodeToString(sum[:]))
-	}
-	return forms
+	sum := sha256.Sum256([]byte(user))
+	return append(forms, "sha256:"+hex.EncodeToString(sum[:]))
 }
 
 // withPrefix lists up to most ids with a prefix. The prefix begins with a placement tag and a dot, so they are all in one slot.

@@ -16,6 +16,8 @@ type User struct {
 	Store Store
 	App   string
 	Name  string // Name is the principal as sessions store it; see [PrincipalsOf].
+	// Alias may be empty. Otherwise the sessions with that principal are devices of this user too, and so count towards a limit.
+	Alias string
 	// Site is empty unless the user belongs to one of several sites of the application.
 	Site string
 	// Owns may be nil. Otherwise it reports whether a session with the user's principal belongs to the user's site.
@@ -86,11 +88,7 @@ func (u User) Devices(ctx context.Context) (devices []Device, partial bool, err 
 
 // listDevices lists the devices once. Each slot answers atomically, so a session that renews its id meanwhile appears exactly once.
 func (u User) listDevices(ctx context.Context) (devices []Device, reach Reach, err error) {
-	p, err := NewPager(ctx, u.Store, replica.List{App: u.App, Principal: u.Name, Describe: true})
-	if err != nil {
-		return nil, reach, err
-	}
-	found, err := p.collect(ctx, 2*DevicesMax) // Each may have a copy under its former id.
+	found, reach, err := u.describeSessions(ctx)
 	if err != nil {
 		return nil, reach, err
 	}
@@ -114,7 +112,29 @@ func (u User) listDevices(ctx context.Context) (devices []Device, reach Reach, e
 	slices.SortFunc(devices, func(a, b Device) int {
 		return cmp.Or(cmp.Compare(b.UsedMillis, a.UsedMillis), cmp.Compare(b.CreatedMillis, a.CreatedMillis), cmp.Compare(a.Handle, b.Handle))
 	})
-	return devices, p.reach, nil
+	return devices, reach, nil
+}
+
+// describeSessions lists the sessions that have the user's name or alias.
+func (u User) describeSessions(ctx context.Context) (all Page, reach Reach, err error) {
+	principals := []string{u.Name}
+	if u.Alias != "" {
+		principals = append(principals, u.Alias)
+	}
+	for _, principal := range principals {
+		p, err := NewPager(ctx, u.Store, replica.List{App: u.App, Principal: principal, Describe: true})
+		if err != nil {
+			return Page{}, Reach{}, err
+		}
+		found, err := p.collect(ctx, 2*DevicesMax) // Each may have a copy under its former id.
+		if err != nil {
+			return Page{}, Reach{}, err
+		}
+		all.IDs = append(all.IDs, found.IDs...)
+		all.Devices = append(all.Devices, found.Devices...)
+		reach = reach.join(p.reach)
+	}
+	return all, reach, nil
 }
 
 func (u User) key(id string) replica.Key { return replica.Key{App: u.App, ID: id} }

@@ -33,6 +33,7 @@ type Request struct {
 
 	NewID     string `json:"new_id"`
 	From      string `json:"from"`
+	Alias     string `json:"alias"`
 	Limit     int    `json:"limit"`
 	Refuse    bool   `json:"refuse"`
 	Returning bool   `json:"returning"`
@@ -89,7 +90,7 @@ func (r *Request) FinishesLogin() bool { return r.Do == "confirm" || r.Do == "ca
 
 // Run executes the request. ctx must have a deadline. The caller sets the token of the reply.
 func (r *Request) Run(ctx context.Context, store sessions.Store, logins *sessions.Queue) *replica.AdminReply {
-	a, err := r.run(ctx, sessions.User{Store: store, App: r.App, Name: r.User, Queue: logins})
+	a, err := r.run(ctx, sessions.User{Store: store, App: r.App, Name: r.User, Alias: r.Alias, Queue: logins})
 	if err != nil {
 		return Refusal(err)
 	}

@@ -103,6 +103,11 @@ func TestEndUser(t *testing.T) {
 		if got, err := f.EndUser(t.Context(), strings.Repeat("x", 300), 0); err != nil || got.Ended["shop"] != 1 {
 			t.Errorf("a name that Spring stores as its hash: %+v, %v", got, err)
 		}
+		c.create("shop", "as-text", "abc")
+		c.create("shop", "as-digest", "sha256:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad")
+		if got, err := f.EndUser(t.Context(), "abc", 0); err != nil || got.Ended["shop"] != 2 {
+			t.Errorf("a name that is stored in both forms: %+v, %v", got, err)
+		}
 	})
 }
 
