@@ -2,6 +2,7 @@ package java_test
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"net/url"
@@ -112,7 +113,7 @@ func checkUserAttribute(t *testing.T) {
 	logIn := func(at *server, name string) *user {
 		u := newUser(t)
 		u.open(at, "login", url.Values{"username": {name}, "password": {"pw"}})
-		u.find("^" + name + "$")
+		u.find("^" + regexp.QuoteMeta(name) + "$")
 		return u
 	}
 	wantSessions := func(after, name string, want int) {
@@ -145,6 +146,15 @@ func checkUserAttribute(t *testing.T) {
 	}
 	logIn(a, "bob").open(b, "who?become=nameless", nil)
 	wantSessions("a token without a name", "bob", 1)
+
+	const text = "Account[id=7, secret=THE-SECRET]"
+	logIn(a, text) // v0.8 stored this principal so.
+	wantSessions("a login under a principal's text", text, 1)
+	for _, at := range []*server{a, b} {
+		logIn(at, "carl").open(at, "who?become=account", nil)
+		wantSessions("a login with a principal of two fields", text, 0)
+		wantSessions("a login with a principal of two fields", fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(text))), 1)
+	}
 }
 
 // checkSockets opens a WebSocket on each server. The end of the session must close both.

@@ -67,6 +67,9 @@ public class Accounts extends AbstractSecurityWebApplicationInitializer {
     private static class Nameless implements Serializable {
     }
 
+    private record Account(long id, String secret) implements Serializable {
+    }
+
     private static class OwnToken extends UsernamePasswordAuthenticationToken {
         OwnToken(Object principal) {
             super(principal, null, List.of());
@@ -84,6 +87,7 @@ public class Accounts extends AbstractSecurityWebApplicationInitializer {
             case "anonymous" -> new AnonymousAuthenticationToken("key", kind, AuthorityUtils.createAuthorityList("ROLE_ANONYMOUS"));
             case "unchecked" -> UsernamePasswordAuthenticationToken.unauthenticated(kind, null);
             case "nameless" -> new OwnToken(new Nameless());
+            case "account" -> new OwnToken(new Account(7, "THE-SECRET"));
             default -> new OwnToken(kind);
         };
     }

@@ -29,6 +29,7 @@ public final class Commit {
     private Durability durability;
     private UserLimit limit;
     private String continued;
+    private String alias;
     private boolean peek;
 
     private Commit(String id, SessionVersion base, CommitRequest.Kind kind) {
@@ -111,6 +112,12 @@ public final class Commit {
      */
     public Commit user(String name) {
         return set(SessnodeClient.PRINCIPAL, UserCommand.checkName(name));
+    }
+
+    /** Gives another name of this commit's {@link #user}, whose sessions count towards the limit. It is not stored. Null gives none. */
+    public Commit userAlias(String name) {
+        this.alias = name;
+        return this;
     }
 
     /** Describes the session in {@link User#devices}. The label is shortened to 256 bytes. Null removes the label. */
@@ -201,8 +208,12 @@ public final class Commit {
         return continued;
     }
 
+    String alias() {
+        return alias;
+    }
+
     Commit copy() {
-        Commit copy = new Commit(id, base, kind).lock(lock).userLimit(limit).continuing(continued).peek(peek);
+        Commit copy = new Commit(id, base, kind).lock(lock).userLimit(limit).userAlias(alias).continuing(continued).peek(peek);
         copy.changes.putAll(changes);
         copy.expiry = expiry;
         copy.newId = newId;

@@ -2,6 +2,7 @@ package io.github.sessnode;
 
 import io.github.sessnode.internal.cluster.Cluster;
 import io.github.sessnode.internal.codec.Json;
+import io.github.sessnode.internal.codec.UserName;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Objects;
@@ -61,13 +62,16 @@ final class Logins {
     private Committed admitted(Commit commit, byte[] principal, boolean returning) {
         UserLimit limit = Objects.requireNonNullElse(commit.limit(), defaultLimit);
         String user = new String(principal, StandardCharsets.UTF_8);
-        if (limit.sessions() == 0 && user.getBytes(StandardCharsets.UTF_8).length > UserCommand.NAME_BYTES_MAX) {
+        if (limit.sessions() == 0 && user.getBytes(StandardCharsets.UTF_8).length > UserName.BYTES_MAX) {
             return client.send(commit); // No logout or block can name this user.
         }
         UserCommand.checkName(user);
         UserCommand command = new UserCommand(cluster, user);
         Json login = new Json().with("id", commit.id()).with("new_id", commit.idAfter()).with("from", commit.continued())
                 .with("limit", limit.sessions()).with("refuse", limit.refuse()).with("returning", returning);
+        if (limit.sessions() > 0 && commit.alias() != null) {
+            login.with("alias", commit.alias());
+        }
         Json admission = step(command, "admit", login, limit);
         if (admission == null) {
             return client.send(commit);

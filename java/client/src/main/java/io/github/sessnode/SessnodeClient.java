@@ -9,6 +9,7 @@ import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.codec.LoadRequest;
 import io.github.sessnode.internal.codec.MalformedException;
 import io.github.sessnode.internal.codec.Reply;
+import io.github.sessnode.internal.codec.UserName;
 import io.github.sessnode.internal.events.Events;
 import io.github.sessnode.internal.events.Listing;
 import io.github.sessnode.internal.transport.Credentials;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -181,12 +183,12 @@ public final class SessnodeClient implements AutoCloseable {
     }
 
     /**
-     * Returns the sorted ids of the live sessions whose attribute {@link #PRINCIPAL} has this value. It has every session that existed
-     * throughout the call, also across a failover, or it fails. While a member is unreachable, which may be the other side of a network
-     * partition, it lists the sessions of the others and logs a warning. To log a user out, call {@link #destroySessionsOf}.
+     * Returns the sorted ids of the live sessions whose attribute {@link #PRINCIPAL} has this value or its digest. It has every session
+     * that existed throughout the call, also across a failover, or it fails. While a member is unreachable, which may be the other side
+     * of a network partition, it lists the sessions of the others and logs a warning. To log a user out, call {@link #destroySessionsOf}.
      */
     public List<String> sessionsOf(String principal) {
-        Listing listing = Listing.of(cluster, principal);
+        Listing listing = Listing.of(cluster, UserName.formsOf(principal));
         if (!listedPartially.getAndSet(listing.isPartial()) && listing.isPartial()) {
             System.getLogger(SessnodeClient.class.getPackageName()).log(System.Logger.Level.WARNING,
                     "sessnode: lists of a user's sessions may be incomplete, because a cluster member is unreachable");
@@ -194,10 +196,18 @@ public final class SessnodeClient implements AutoCloseable {
         return listing.sessions();
     }
 
+    /**
+     * Passes the id of each live session of the application to a visitor, until that returns false. The order differs between calls, and an
+     * id may come twice. While a member is unreachable, it visits the sessions of the others.
+     */
+    public void visitSessions(Predicate<String> visitor) {
+        Listing.visit(cluster, visitor);
+    }
+
     /** Returns the operations on the sessions of a user: listing the devices, and logging them out. This call sends no request. */
     public User user(String name) {
         UserCommand.checkName(name);
-        return new User(this, new UserCommand(cluster, name), () -> null);
+        return new User(this, UserName.formsOf(name).stream().map(form -> new UserCommand(cluster, form)).toList(), () -> null);
     }
 
     /**

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 
 /**
  * The sessions of one user in the client's application; see {@link SessnodeClient#user}. It is immutable.
@@ -24,30 +25,30 @@ public final class User {
     private static final int REQUESTS_MAX = 256;
 
     private final SessnodeClient client;
-    private final UserCommand command;
+    private final List<UserCommand> forms; // There is one for the name, and one for its digest.
     private final Supplier<String> currentId;
     private final Runnable afterLogout;
 
-    User(SessnodeClient client, UserCommand command, Supplier<String> currentId) {
-        this(client, command, currentId, () -> { });
+    User(SessnodeClient client, List<UserCommand> forms, Supplier<String> currentId) {
+        this(client, forms, currentId, () -> { });
     }
 
-    private User(SessnodeClient client, UserCommand command, Supplier<String> currentId, Runnable afterLogout) {
+    private User(SessnodeClient client, List<UserCommand> forms, Supplier<String> currentId, Runnable afterLogout) {
         this.afterLogout = afterLogout;
         this.client = client;
-        this.command = command;
+        this.forms = forms;
         this.currentId = currentId;
     }
 
     /** Names the session of this request. Each operation asks for its id again, which may be null. */
     public User withCurrent(Supplier<String> id) {
-        return new User(client, command, Objects.requireNonNull(id, "id"), afterLogout);
+        return new User(client, forms, Objects.requireNonNull(id, "id"), afterLogout);
     }
 
     /** Adds an action that the calling thread runs after each successful logout of devices, which may include its own. */
     public User afterLogout(Runnable action) {
         Objects.requireNonNull(action, "action");
-        return new User(client, command, currentId, () -> {
+        return new User(client, forms, currentId, () -> {
             afterLogout.run();
             action.run();
         });
@@ -55,6 +56,11 @@ public final class User {
 
     /** Returns the devices, beginning with the one that was used last. It extends no session. In a partition it lists one side. */
     public List<Device> devices() {
+        return forms.stream().flatMap(command -> devicesOf(command).stream())
+                .sorted(Comparator.comparing(Device::lastUsed).thenComparing(Device::created).reversed()).toList();
+    }
+
+    private List<Device> devicesOf(UserCommand command) {
         List<Device> devices = new ArrayList<>();
         Json argument = new Json().with("id", currentId.get());
         for (int i = 0; i < REQUESTS_MAX; i++) {
@@ -65,7 +71,7 @@ public final class User {
                 argument.with("handle", device.text("handle"));
             }
             if (!page.is("more")) {
-                return devices.stream().sorted(Comparator.comparing(Device::lastUsed).thenComparing(Device::created).reversed()).toList();
+                return devices;
             }
         }
         throw new LimitException("the user has more than " + devices.size() + " sessions; log the user out");
@@ -74,13 +80,13 @@ public final class User {
     /** Ends a device, and reports whether there was one. Any other text ends nothing, so it can be taken straight from a form. */
     public boolean endDevice(String handle) {
         return handle != null && handle.matches("[0-9a-f]{24}")
-                && report(end("end", new Json().with("handle", handle)).orElseThrow(UserCommand::unsupported)) > 0;
+                && endEach(command -> end(command, "end", new Json().with("handle", handle)).orElseThrow(UserCommand::unsupported)) > 0;
     }
 
     /** Ends all sessions, and returns how many it is known to have ended. A new login is possible at once. */
     public int logOut() {
-        return report(end("logout", new Json())
-                .orElseGet(() -> Logouts.ofUser(client, () -> Listing.of(command.cluster(), command.user()))));
+        return endEach(command -> end(command, "logout", new Json())
+                .orElseGet(() -> Logouts.ofUser(client, () -> Listing.of(command.cluster(), List.of(command.user())))));
     }
 
     /** Like {@link #logOut()}, and refuses the user's logins for up to 24 hours. A block replaces an earlier one, unless it is zero. */
@@ -99,16 +105,29 @@ public final class User {
             throw new IllegalArgumentException("the block is " + block + "; use zero to 24 hours");
         }
         Json argument = new Json().with("id", currentId.get()).with("block_ms", block.plusNanos(999_999).toMillis());
-        return report(end("logout", argument).orElseThrow(UserCommand::unsupported));
+        return endEach(command -> end(command, "logout", argument).orElseThrow(UserCommand::unsupported));
     }
 
-    private int report(int ended) {
+    /** Runs a logout for each form of the name. A failure of one does not spare the sessions of the other. */
+    private int endEach(ToIntFunction<UserCommand> logout) {
+        int ended = 0;
+        UnavailableException failure = null;
+        for (UserCommand command : forms) {
+            try {
+                ended += logout.applyAsInt(command);
+            } catch (UnavailableException e) {
+                failure = failure == null ? e : failure;
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
         afterLogout.run();
         return ended;
     }
 
     /** Returns the number of ended sessions, or nothing if the node runs an older release. */
-    private OptionalInt end(String operation, Json argument) {
+    private static OptionalInt end(UserCommand command, String operation, Json argument) {
         int ended = 0;
         for (int i = 0; i < REQUESTS_MAX; i++) {
             Json answer;

@@ -3,23 +3,21 @@ package io.github.sessnode;
 import io.github.sessnode.internal.cluster.Cluster;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.codec.Json;
+import io.github.sessnode.internal.codec.UserName;
 import io.github.sessnode.internal.codec.UserRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /** Asks a node to run an operation on a user. The nodes own the rules of logins, limits and logouts. */
 record UserCommand(Cluster cluster, String user) {
-    /** Nodes cannot look for a longer name. */
-    static final int NAME_BYTES_MAX = 256;
-
     /** Returns the name in UTF-8, unless it is empty or too long. */
     static byte[] checkName(String user) {
         byte[] bytes = user.getBytes(StandardCharsets.UTF_8);
         if (bytes.length == 0) {
             throw new IllegalArgumentException("the user's name is empty");
         }
-        if (bytes.length > NAME_BYTES_MAX) {
-            throw new LimitException("the user's name has " + bytes.length + " bytes, and the limit is " + NAME_BYTES_MAX);
+        if (bytes.length > UserName.BYTES_MAX) {
+            throw new LimitException("the user's name has " + bytes.length + " bytes, and the limit is " + UserName.BYTES_MAX);
         }
         return bytes;
     }

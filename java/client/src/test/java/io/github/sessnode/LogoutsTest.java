@@ -79,7 +79,7 @@ class LogoutsTest {
     /** Returns the listing of a scripted node that answers with these ids and these bits in the field more. */
     private static Listing listing(int more, String... ids) throws Exception {
         try (Rig rig = new Rig()) {
-            CompletableFuture<Listing> listing = CompletableFuture.supplyAsync(() -> Listing.of(rig.cluster, "ann"));
+            CompletableFuture<Listing> listing = CompletableFuture.supplyAsync(() -> Listing.of(rig.cluster, List.of("ann")));
             rig.primary.reply(rig.primary.take(), Status.OK, IDS, out -> {
                 out.uvarint(ids.length);
                 List.of(ids).forEach(out::text);

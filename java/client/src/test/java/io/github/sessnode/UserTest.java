@@ -7,13 +7,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.internal.cluster.Rig;
 import io.github.sessnode.internal.codec.Status;
+import io.github.sessnode.internal.codec.UserName;
+import io.github.sessnode.internal.web.Adoption;
+import io.github.sessnode.internal.web.AdoptionSearch;
 import io.github.sessnode.testing.Await;
 import io.github.sessnode.testing.TestCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -42,6 +48,61 @@ class UserTest {
         assertTrue(user.endDevice(current.get(0).handle()));
         assertEquals(1, user.withCurrent(second::id).logOutOthers());
         assertEquals(List.of(second.id()), client.sessionsOf(NAME));
+    }
+
+    @Test
+    void nameAndItsDigestAreOneUser() {
+        UserName hidden = UserName.hidden(NAME);
+        Supplier<String> logInHidden = () -> client.commit(Commit.create(SessnodeClient.newId()).user(hidden.stored())
+                .userAlias(hidden.alias()).userLimit(UserLimit.refusing(2))).version().id();
+        logIn("Firefox", UserLimit.NONE);
+        String current = logInHidden.get();
+        assertThrows(LoginRefusedException.class, logInHidden::get);
+        assertEquals(List.of(2, 2), List.of(user.devices().size(), client.sessionsOf(NAME).size()));
+        assertEquals(1, user.withCurrent(() -> current).logOutOthers());
+        assertTrue(user.endDevice(user.devices().get(0).handle()));
+        logInHidden.get();
+        assertEquals(1, user.logOut(Duration.ofHours(1)));
+        assertThrows(LoginRefusedException.class, logInHidden::get);
+    }
+
+    @Test
+    void searchNamesEveryUserButReadsOnlyASampleIfNoneLacksOne() throws Exception {
+        int sessions = AdoptionSearch.SAMPLE_SESSIONS + 100;
+        String first = SessnodeClient.newId(); // Its slot gets more ids than fit a reply.
+        SessnodeClientTest.inParallel(10, worker -> {
+            for (int i = 0; i < sessions / 10; i++) {
+                client.commit(Commit.create(i < 5 ? SessnodeClient.newId() : SessnodeClient.newIdFor(first)));
+            }
+        });
+        AtomicInteger read = new AtomicInteger();
+        Adoption ofGuests = new Adoption(client, version -> {
+            read.incrementAndGet();
+            return null;
+        }, Assertions::fail);
+        AdoptionSearch sample = new AdoptionSearch(ofGuests, Runnable::run);
+        assertTrue(sample.await() && sample.await());
+        assertEquals(AdoptionSearch.SAMPLE_SESSIONS, read.get());
+
+        Adoption ofUsers = new Adoption(client, version -> UserName.hidden(NAME), Assertions::fail);
+        assertTrue(new AdoptionSearch(ofUsers, Runnable::run).await());
+        assertEquals(sessions, client.sessionsOf(NAME).size());
+    }
+
+    @Test
+    void logoutFailsUntilTheSearchHasSucceeded() {
+        logIn("Firefox", UserLimit.NONE);
+        client.commit(Commit.create(SessnodeClient.newId()));
+        AtomicInteger read = new AtomicInteger();
+        AdoptionSearch search = new AdoptionSearch(new Adoption(client, version -> {
+            if (read.incrementAndGet() == 1) {
+                throw new UnavailableException("an outage", false, null);
+            }
+            return UserName.hidden(NAME);
+        }, Assertions::fail), Runnable::run);
+        assertThrows(UnavailableException.class, search.user(NAME)::logOut);
+        assertEquals(List.of(), client.sessionsOf(NAME));
+        assertEquals(1, search.user(NAME).logOut());
     }
 
     @Test
@@ -111,7 +172,7 @@ class UserTest {
                 EventsTest.create(old, "ann");
                 return old.destroySessionsOf("ann");
             });
-            for (int i = 0; i < 3; i++) { // These are the commit and two listings.
+            for (int i = 0; i < 5; i++) { // These are the commit, and two listings each for the name and its digest.
                 rig.primary.reply(rig.primary.take(), Status.OK, 0);
             }
             assertEquals(0, ended.join());

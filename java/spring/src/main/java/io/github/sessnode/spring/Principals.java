@@ -1,16 +1,15 @@
 package io.github.sessnode.spring;
 
+import io.github.sessnode.SessionVersion;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Changes;
 import io.github.sessnode.internal.attributes.Snapshot;
+import io.github.sessnode.internal.codec.UserName;
 import io.github.sessnode.internal.web.PrincipalTypes;
 import io.github.sessnode.internal.web.Reflection;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.springframework.session.FindByIndexNameSessionRepository;
 import org.springframework.session.MapSession;
 import org.springframework.session.PrincipalNameIndexResolver;
@@ -25,7 +24,6 @@ final class Principals {
     private static final String CONTEXT = "SPRING_SECURITY_CONTEXT";
     private static final String NAME = FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
     static final List<String> SOURCES = List.of(CONTEXT, NAME);
-    private static final int BYTES_MAX = 256; // of a principal that nodes can look for
     private static final PrincipalNameIndexResolver<Session> RESOLVER = new PrincipalNameIndexResolver<>();
     private static final boolean CAN_SWITCH_USERS = ClassUtils.isPresent(
             "org.springframework.security.web.authentication.switchuser.SwitchUserGrantedAuthority", Principals.class.getClassLoader());
@@ -34,7 +32,7 @@ final class Principals {
     private final Consumer<String> warn;
 
     Principals(List<String> listedClasses, Consumer<String> warn) {
-        types = new PrincipalTypes("sessnode.user-name-classes", listedClasses);
+        types = new PrincipalTypes(listedClasses);
         this.warn = warn;
     }
 
@@ -42,42 +40,47 @@ final class Principals {
         return SOURCES.stream().anyMatch(changes.values()::containsKey);
     }
 
-    /** Returns the stored principal of a session, or null if it has no user or the snapshot cannot change the user. */
-    byte[] of(Attributes attributes, Snapshot snapshot) {
-        if (SOURCES.stream().noneMatch(snapshot::mayChange)) {
+    /** Returns a session's user, or null if it has none or the snapshot cannot change the user. */
+    UserName of(Attributes attributes, Snapshot snapshot) {
+        return SOURCES.stream().anyMatch(snapshot::mayChange) ? of(attributes) : null;
+    }
+
+    /** Returns the user that a stored session's attributes name, or null. The supplier gives empty attributes to read them into. */
+    UserName of(SessionVersion version, Supplier<Attributes> empty) {
+        if (SOURCES.stream().allMatch(source -> version.attribute(source) == null)) {
             return null;
         }
+        Attributes attributes = empty.get();
+        attributes.loaded(version);
+        try {
+            return of(attributes);
+        } catch (RuntimeException | LinkageError e) { // Its message is the application's, and may show the principal.
+            reportMissed("reading its user has failed with " + e.getClass().getName());
+            return null;
+        }
+    }
+
+    void reportMissed(String cause) {
+        warn.accept("limits and logouts miss a session, because " + cause);
+    }
+
+    private UserName of(Attributes attributes) {
         Session session = new MapSession("");
         for (String source : SOURCES) {
             Object value = attributes.inspect(source);
             session.setAttribute(source, CAN_SWITCH_USERS ? Impersonations.original(value) : value);
         }
-        String objection = session.getAttribute(NAME) == null ? objectionTo(session.getAttribute(CONTEXT)) : null;
-        if (objection != null) {
-            warn.accept("limits and logouts miss a session, because " + objection);
-            return null;
-        }
         String name = RESOLVER.resolveIndexValueFor(session);
-        return name == null || name.isEmpty() ? null : indexed(name).getBytes(StandardCharsets.UTF_8);
-    }
-
-    private String objectionTo(Object context) {
-        if (!Reflection.isA(context, PrincipalTypes.CONTEXT)) {
+        if (name == null || name.isEmpty()) {
             return null;
         }
-        return types.objectionTo(Reflection.callAs(context, PrincipalTypes.CONTEXT, "getAuthentication"));
-    }
-
-    /** Returns a user's name as the cluster has it. A name that is too long, such as some of X.509, is replaced by its hash. */
-    static String indexed(String name) {
-        byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
-        if (bytes.length <= BYTES_MAX && !name.startsWith("sha256:")) {
-            return name;
-        }
+        Object context = session.getAttribute(CONTEXT);
+        boolean isFromContext = session.getAttribute(NAME) == null && Reflection.isA(context, PrincipalTypes.CONTEXT);
         try {
-            return "sha256:" + HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JVM lacks SHA-256, which the Java platform requires", e);
+            return types.nameOf(isFromContext ? Reflection.callAs(context, PrincipalTypes.CONTEXT, "getAuthentication") : null, name);
+        } catch (IllegalArgumentException nameless) {
+            reportMissed(nameless.getMessage());
+            return null;
         }
     }
 }

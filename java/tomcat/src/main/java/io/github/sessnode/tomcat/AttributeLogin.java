@@ -3,19 +3,17 @@ package io.github.sessnode.tomcat;
 import io.github.sessnode.Attribute;
 import io.github.sessnode.Commit;
 import io.github.sessnode.Committed;
-import io.github.sessnode.ConflictException;
-import io.github.sessnode.LimitException;
 import io.github.sessnode.LoginRefusedException;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeClient;
-import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Changes;
 import io.github.sessnode.internal.attributes.Names;
 import io.github.sessnode.internal.attributes.Snapshot;
+import io.github.sessnode.internal.codec.UserName;
+import io.github.sessnode.internal.web.Adoption;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.IdentityHashMap;
 import java.util.Map;
@@ -27,7 +25,6 @@ import java.util.function.Supplier;
  * was read, so no logout or limit can come between the two, and a change in place counts too. A login through a realm takes precedence.
  */
 final class AttributeLogin {
-    private static final int ADOPT_ATTEMPTS = 4;
     /**
      * A commit that sets this attribute waits for the nodes' disks, as every logout does. The value stays empty, because with a name the
      * nodes would also announce the end of the session, and its listeners would run.
@@ -47,7 +44,7 @@ final class AttributeLogin {
      * @param continuedId the session's id if it had this user before, and otherwise null; the commit fails if that login has ended
      * @param endsLogin whether the session has had another user
      */
-    record Edit(byte[] user, String continuedId, boolean endsLogin) {
+    record Edit(UserName user, String continuedId, boolean endsLogin) {
         boolean isLogin() {
             return user != null && continuedId == null;
         }
@@ -59,7 +56,7 @@ final class AttributeLogin {
             if (user == null) {
                 commit.remove(SessnodeClient.PRINCIPAL);
             } else {
-                commit.set(SessnodeClient.PRINCIPAL, user).continuing(continuedId);
+                commit.user(user.stored()).userAlias(user.alias()).continuing(continuedId);
             }
         }
     }
@@ -71,21 +68,24 @@ final class AttributeLogin {
     }
 
     /** Returns the name in each value that a commit may store. This runs the application's code, so it precedes the commit's turn. */
-    Map<Object, String> namesIn(Snapshot snapshot) {
+    Map<Object, UserName> namesIn(Snapshot snapshot) {
         if (attribute == null) {
             return Map.of();
         }
-        Map<Object, String> names = new IdentityHashMap<>(2);
-        snapshot.objects(attribute).forEach(value -> names.put(value, read(() -> value)));
+        Map<Object, UserName> names = new IdentityHashMap<>(2);
+        snapshot.objects(attribute).forEach(value -> names.put(value, read(store, () -> value)));
+        if (session.user() == null && names.values().stream().anyMatch(name -> name != null && name.isHidden())) {
+            store.adoptionSearch.await(); // The limit must count this user's sessions from v0.9.
+        }
         return names;
     }
 
     /** Returns null if the changes leave the user alone. The known version is null for a new session. */
-    Edit editOf(Changes changes, Map<Object, String> names, SessionVersion known) {
+    Edit editOf(Changes changes, Map<Object, UserName> names, SessionVersion known) {
         if (attribute == null || session.attributes.getReserved(Login.PRINCIPAL) != null) {
             return null;
         }
-        String name = changes.removes(attribute) ? UserNames.NOBODY : names.get(changes.object(attribute));
+        UserName name = changes.removes(attribute) ? UserNames.NOBODY : names.get(changes.object(attribute));
         if (name == null) {
             return null;
         }
@@ -93,22 +93,21 @@ final class AttributeLogin {
         if (name.equals(UserNames.NOBODY)) {
             return new Edit(null, null, before != null);
         }
-        byte[] user = name.getBytes(StandardCharsets.UTF_8);
         if (known == null) {
-            return new Edit(user, null, false);
+            return new Edit(name, null, false);
         }
-        boolean hasUser = Arrays.equals(before, user);
+        boolean hasUser = name.matches(before);
         // Parallel requests share the known version, so it may already show a logout that this request must not undo.
         RequestScope scope = CurrentRequest.scope();
         boolean cameWithUser = scope != null && scope.origin.isKeptLogin(session, name);
-        return new Edit(user, hasUser || cameWithUser ? known.id() : null, before != null && !hasUser);
+        return new Edit(name.keeping(before), hasUser || cameWithUser ? known.id() : null, before != null && !hasUser);
     }
 
     /** Sends a commit together with an edit. */
     Committed send(Edit edit, Commit commit, Function<Commit, Committed> sender) {
         edit.addTo(commit);
         Committed committed = sender.apply(commit);
-        session.attributes.confirmReserved(SessnodeClient.PRINCIPAL, edit.user(), committed.stamp());
+        session.attributes.confirmReserved(SessnodeClient.PRINCIPAL, edit.user() == null ? null : edit.user().bytes(), committed.stamp());
         RequestScope scope = CurrentRequest.scope();
         if (scope != null && edit.continuedId() == null) {
             scope.origin.giveUp(session);
@@ -117,61 +116,43 @@ final class AttributeLogin {
     }
 
     /**
-     * Names the user of a session that has the attribute but no user, because it is older than the setting or its realm's login has
-     * ended. That is no login, so it meets no limit and keeps the session's age. After too many conflicts, the next request tries again.
+     * Names the user of a session that has the attribute but no user, because it is older than the setting or its realm's login has ended.
      *
-     * @throws LoginRefusedException if the user is blocked; the session then ends, as the logout with that block intended
+     * @throws LoginRefusedException if the user is blocked; see {@link Adoption#adopt}
      */
     void adopt() {
-        for (int attempt = 0; attempt < ADOPT_ATTEMPTS && attribute != null; attempt++) {
-            SessionVersion known = session.version();
-            if (known == null || session.endsHere() || unnamedUserOf(known) == null) {
-                return;
-            }
-            try {
-                adoptIn(store.client.peek(known));
-                session.reload(false);
-                return;
-            } catch (ConflictException e) {
-                continue; // A parallel commit came first.
-            } catch (SessionEndedException e) {
-                return; // No logout needs to find the session any more.
-            }
-        }
-    }
-
-    private void adoptIn(SessionVersion newest) {
-        String name = unnamedUserOf(newest);
-        if (name == null) {
+        SessionVersion known = attribute == null ? null : session.version();
+        if (known == null || session.endsHere()) {
             return;
         }
         try {
-            store.client.commit(Commit.update(newest).set(SessnodeClient.PRINCIPAL, name.getBytes(StandardCharsets.UTF_8))
-                    .userLimit(UserLimit.NONE).peek(true).ifStamp(newest.stamp()));
-        } catch (LoginRefusedException blocked) {
-            store.client.commit(Commit.destroy(newest.id()));
-            throw blocked;
-        } catch (LimitException full) {
-            store.userWarnings.unusable("the session or the cluster has no room for the user's name"); // Requests can still read it.
+            if (new Adoption(store.client, this::userUnlessNameless, store.userWarnings::unusable).adopt(known)) {
+                session.reload(false);
+            }
+        } catch (SessionEndedException e) {
+            return; // No logout needs to find the session any more.
         }
     }
 
-    /** Returns the name in the stored attribute of a session without a user, and otherwise null. */
-    private String unnamedUserOf(SessionVersion version) {
-        byte[] value = version.attribute(SessnodeClient.PRINCIPAL) == null ? valueOf(version, Names.stored(attribute)) : null;
-        if (value == null || Arrays.equals(value, nameless)) {
-            return null;
-        }
-        String name = read(() -> deserialize(value));
-        if (name == null || name.equals(UserNames.NOBODY)) {
+    /** Returns the user in the stored attribute of a session, or null. */
+    static UserName userIn(Store store, SessionVersion version) {
+        byte[] value = valueOf(version, Names.stored(store.settings.userAttribute));
+        UserName name = value == null ? null : read(store, () -> deserialize(store, value));
+        return UserNames.NOBODY.equals(name) ? null : name;
+    }
+
+    /** Like {@link #userIn}, but does not read a value without a user again at each request. */
+    private UserName userUnlessNameless(SessionVersion version) {
+        byte[] value = valueOf(version, Names.stored(attribute));
+        UserName name = Arrays.equals(value, nameless) ? null : userIn(store, version);
+        if (name == null) {
             nameless = value;
-            return null;
         }
         return name;
     }
 
     /** Returns the name in a value, or null after a warning. */
-    private String read(Supplier<Object> value) {
+    private static UserName read(Store store, Supplier<Object> value) {
         try {
             return store.askApplication(() -> store.settings.userNames.of(value.get()));
         } catch (RuntimeException | LinkageError e) {
@@ -180,7 +161,7 @@ final class AttributeLogin {
         }
     }
 
-    private Object deserialize(byte[] value) {
+    private static Object deserialize(Store store, byte[] value) {
         try {
             return store.serializer.deserialize(value);
         } catch (IOException e) {

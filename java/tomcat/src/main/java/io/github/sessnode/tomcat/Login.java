@@ -74,7 +74,7 @@ final class Login {
 
     void setPrincipal(Principal value) {
         principal = new Decoded(encode(PRINCIPAL, value == null ? null : store.principals.storable(value)), value);
-        setText(SessnodeClient.PRINCIPAL, value == null ? null : value.getName());
+        setText(SessnodeClient.PRINCIPAL, value == null ? null : store.settings.userNames.storedForm(value.getName()));
     }
 
     /**

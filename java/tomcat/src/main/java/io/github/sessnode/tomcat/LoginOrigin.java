@@ -1,15 +1,16 @@
 package io.github.sessnode.tomcat;
 
+import io.github.sessnode.internal.codec.UserName;
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
-import java.util.Objects;
+import java.util.Arrays;
 import org.apache.catalina.connector.Request;
 
 /** Knows the session whose login a request came with, by its cookie or by single sign-on. A login that continues it ends with it. */
 final class LoginOrigin {
     private final Store store;
     private volatile StoredSession session; // This is null if the request came without a login.
-    private volatile String user;
+    private volatile byte[] user;
     private volatile boolean isGivenUp;
 
     LoginOrigin(Store store) {
@@ -27,12 +28,13 @@ final class LoginOrigin {
 
     /** Returns the origin if it is a login of this user in this context, and otherwise null. */
     StoredSession sessionOf(Store owner, Principal principal) {
-        return owner == store && Objects.equals(principal.getName(), user) ? session : null;
+        String name = store.settings.userNames.storedForm(principal.getName());
+        return owner == store && name != null && Arrays.equals(name.getBytes(StandardCharsets.UTF_8), user) ? session : null;
     }
 
     /** Reports whether the request came with this user in this session, and has not stored a logout or another user itself. */
-    boolean isKeptLogin(StoredSession candidate, String name) {
-        return candidate == session && name.equals(user) && !isGivenUp;
+    boolean isKeptLogin(StoredSession candidate, UserName name) {
+        return candidate == session && name.matches(user) && !isGivenUp;
     }
 
     /** Tells that the request has removed or replaced the user of a session through userAttribute. */
@@ -46,7 +48,7 @@ final class LoginOrigin {
         byte[] name = candidate == null ? null : candidate.user();
         if (name != null) {
             session = candidate;
-            user = new String(name, StandardCharsets.UTF_8);
+            user = name;
         }
     }
 }

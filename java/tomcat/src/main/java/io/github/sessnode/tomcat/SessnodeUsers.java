@@ -55,7 +55,7 @@ public final class SessnodeUsers {
      *     its response is replaced by a 403 unless the application sets that status itself
      */
     public void logIn(HttpServletRequest request, String user, String label, UserLimit limit) {
-        user(user); // This checks the name before anything has changed.
+        store.client.user(user); // This checks the name before anything has changed.
         byte[] encoded = Labels.encode(label);
         SessnodeSession session = copyOf(request.getSession());
         if (CurrentRequest.hasLoggedOut(session)) { // A page that changes the password logs out everywhere, and then in again.
@@ -82,7 +82,9 @@ public final class SessnodeUsers {
 
     /** Returns the operations on a user's sessions in the context's application. */
     public User user(String name) {
-        return store.client.user(name).afterLogout(CurrentRequest::noteOwnLogout);
+        String principal = store.settings.userNames.storedForm(name);
+        User user = store.settings.userAttribute == null ? store.client.user(principal) : store.adoptionSearch.user(principal);
+        return user.afterLogout(CurrentRequest::noteOwnLogout);
     }
 
     /** Like {@link #user(String)}, with the request's session as the current one. Use the result only during that request. */

@@ -66,7 +66,7 @@ final class Settings {
         principalClasses = names("principalClasses");
         principalAttributes = names("principalAttributes");
         userAttribute = text("userAttribute", null);
-        userNames = new UserNames(names("userNameClasses"));
+        userNames = new UserNames(names("userNameClasses"), userAttribute != null);
         userLimit = userLimit();
     }
 

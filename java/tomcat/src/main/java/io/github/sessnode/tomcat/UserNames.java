@@ -3,25 +3,38 @@ package io.github.sessnode.tomcat;
 import static io.github.sessnode.internal.web.PrincipalTypes.AUTHENTICATION;
 import static io.github.sessnode.internal.web.PrincipalTypes.CONTEXT;
 
+import io.github.sessnode.internal.codec.UserName;
 import io.github.sessnode.internal.web.PrincipalTypes;
 import io.github.sessnode.internal.web.Reflection;
+import java.nio.charset.StandardCharsets;
 import java.security.Principal;
 import java.util.Collection;
-import java.util.Objects;
 import java.util.UUID;
 
 /** Reads a user's name from a value of the application. Only the application's class loader has Spring Security, if any does. */
 final class UserNames {
     /** The name in a value that says that nobody is logged in. */
-    static final String NOBODY = "";
+    static final UserName NOBODY = new UserName("", null);
 
     private static final String ANONYMOUS = "org.springframework.security.authentication.AnonymousAuthenticationToken";
     private static final String SWITCH = "org.springframework.security.web.authentication.switchuser.SwitchUserGrantedAuthority";
 
     private final PrincipalTypes types;
+    private final boolean hasDigests; // Only a user from userAttribute can be stored as a digest.
 
-    UserNames(Collection<String> listedClasses) {
-        types = new PrincipalTypes("userNameClasses", listedClasses);
+    UserNames(Collection<String> listedClasses, boolean hasAttribute) {
+        types = new PrincipalTypes(listedClasses);
+        hasDigests = hasAttribute;
+    }
+
+    /** Returns the stored form of a name that a realm or the application gives, which may be null. */
+    String storedForm(String name) {
+        return hasDigests && name != null ? UserName.shown(name).stored() : name;
+    }
+
+    /** Returns the other form of a name from {@link #storedForm}, or null. */
+    String aliasOf(byte[] stored) {
+        return hasDigests ? UserName.shown(new String(stored, StandardCharsets.UTF_8)).alias() : null;
     }
 
     /**
@@ -29,12 +42,13 @@ final class UserNames {
      *
      * @throws IllegalArgumentException if the value's class has no name that we can read
      */
-    String of(Object value) {
+    UserName of(Object value) {
         if (value == null) {
             return NOBODY;
         }
         if (value instanceof CharSequence || value instanceof Number || value instanceof UUID) {
-            return value.toString();
+            String text = value.toString();
+            return text.isEmpty() ? NOBODY : UserName.shown(text);
         }
         if (value instanceof Principal principal) {
             return Reflection.isA(value, AUTHENTICATION) ? ofAuthentication(principal) : of(principal.getName());
@@ -47,7 +61,7 @@ final class UserNames {
     }
 
     /** A session belongs to the person who has logged in, also while SwitchUserFilter lets that person act as somebody else. */
-    private String ofAuthentication(Principal token) {
+    private UserName ofAuthentication(Principal token) {
         if (Reflection.callAs(token, AUTHENTICATION, "getAuthorities") instanceof Collection<?> authorities) {
             for (Object authority : authorities) {
                 if (Reflection.isA(authority, SWITCH)) {
@@ -59,10 +73,7 @@ final class UserNames {
         if (!isAuthenticated || Reflection.isA(token, ANONYMOUS)) {
             return NOBODY;
         }
-        String objection = types.objectionTo(token);
-        if (objection != null) {
-            throw new IllegalArgumentException(objection);
-        }
-        return Objects.requireNonNullElse(token.getName(), NOBODY);
+        String name = token.getName();
+        return name == null || name.isEmpty() ? NOBODY : types.nameOf(token, name);
     }
 }

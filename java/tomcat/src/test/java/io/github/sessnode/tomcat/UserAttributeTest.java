@@ -7,7 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.Attribute;
+import io.github.sessnode.Commit;
 import io.github.sessnode.SessionVersion;
+import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.internal.codec.UserName;
 import io.github.sessnode.internal.web.MaximumAge;
 import io.github.sessnode.internal.web.MissingUsers;
 import io.github.sessnode.testing.Await;
@@ -207,6 +210,35 @@ final class UserAttributeTest {
             assertEquals(403, all.get(2).start(B, (request, response) -> "private").join().statusCode());
             assertEquals("no session", all.get(2).get(A, "user"));
         }
+    }
+
+    @Test
+    void logoutFindsASessionWithoutAUserBeforeItsNextRequest() {
+        try (Site site = new Site("own-searched")) {
+            site.deploy(A, context -> { });
+            site.deploy(B, context -> { }, "userAttribute=user");
+            Visitor ann = site.visitor().set(A, "user", "ann");
+            assertEquals("1", logOut(site, "ann"));
+            assertEquals("no session", ann.get(A, "user"));
+        }
+    }
+
+    @Test
+    void nobodyCanPoseAsTheDigestOfAnotherUser() {
+        String digest = UserName.hidden(name).stored();
+        String victim = SessnodeClient.newId();
+        SITE.client().commit(Commit.create(victim).user(digest));
+        visitor.set(A, "user", digest);
+        SITE.visitor().run(A, (request, response) -> {
+            SessnodeUsers.of(request.getServletContext()).logIn(request, digest, null);
+            return null;
+        });
+        assertEquals("1", logOut(SITE, digest));
+        assertEquals(List.of(victim), SITE.client().sessionsOf(name));
+    }
+
+    private static String logOut(Site site, String user) {
+        return site.visitor().run(B, (request, response) -> SessnodeUsers.of(request.getServletContext()).user(user).logOut());
     }
 
     @Test

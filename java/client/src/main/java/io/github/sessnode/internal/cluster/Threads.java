@@ -19,7 +19,7 @@ public final class Threads {
     }
 
     /** Starts such a thread, with the client's own class loader. */
-    static Thread start(String name, Runnable task) {
+    public static Thread start(String name, Runnable task) {
         Thread thread = create(name, task);
         thread.setContextClassLoader(Threads.class.getClassLoader());
         thread.start();

@@ -15,6 +15,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
 
 /** Lists the sessions of a principal. A node answers for all its slots that fit one reply, so it usually takes one request a node. */
 public final class Listing {
@@ -27,12 +29,41 @@ public final class Listing {
     private Listing() {
     }
 
-    /** Returns the listing when every slot has answered. */
-    public static Listing of(Cluster cluster, String principal) {
+    /** Returns the listing when every slot has answered for each principal. */
+    public static Listing of(Cluster cluster, List<String> principals) {
+        Listing listing = new Listing();
+        principals.forEach(principal -> listing.addAll(cluster, principal));
+        return listing;
+    }
+
+    /** Passes the ids of all sessions to a visitor until that returns false. It begins at a random slot, and holds one reply at a time. */
+    public static void visit(Cluster cluster, Predicate<String> visitor) {
+        int slots = cluster.layout().slots();
+        int first = ThreadLocalRandom.current().nextInt(slots);
+        BitSet visited = new BitSet();
+        for (int i = 0; i < slots; i++) {
+            int slot = (first + i) % slots;
+            String after = "";
+            while (!visited.get(slot)) {
+                int moreSlots = (slot < first ? first : slots) - 1 - slot;
+                Reply reply = cluster.call(SlotList.ofPrincipal(slot, cluster.application(), "", after, moreSlots));
+                if (!reply.ids().stream().filter(id -> !id.startsWith(FORMER)).allMatch(visitor)) {
+                    return;
+                }
+                if (isCut(reply)) {
+                    after = reply.ids().get(reply.ids().size() - 1);
+                } else {
+                    visited.set(slot);
+                    visited.or(Loop.slotsOf(reply, slots));
+                }
+            }
+        }
+    }
+
+    private void addAll(Cluster cluster, String principal) {
         if (principal.isEmpty()) {
             throw new IllegalArgumentException("the principal is empty");
         }
-        Listing listing = new Listing();
         Layout layout = cluster.layout();
         int slots = layout.slots();
         BitSet left = new BitSet();
@@ -49,17 +80,16 @@ public final class Listing {
             for (int i = 0; i < requests.size(); i++) {
                 SlotList request = requests.get(i);
                 Reply reply = await(replies.get(i));
-                listing.add(reply);
-                while (reply.slots().length == 0 && reply.ids().size() >= SlotList.IDS_MAX) {
+                add(reply);
+                while (isCut(reply)) {
                     String last = reply.ids().get(reply.ids().size() - 1);
                     reply = cluster.call(SlotList.ofPrincipal(request.slot(), cluster.application(), principal, last, request.moreSlots()));
-                    listing.add(reply);
+                    add(reply);
                 }
                 left.clear(request.slot());
                 left.andNot(Loop.slotsOf(reply, slots));
             }
         }
-        return listing;
     }
 
     /** Returns the live ids that begin with the tag of a well-formed id. They are the first in the slot's sorted list after that tag. */
@@ -82,6 +112,11 @@ public final class Listing {
     /** Reports whether a member is unreachable, and may hold sessions that the listing lacks. */
     public boolean isPartial() {
         return partial;
+    }
+
+    /** Reports whether a reply has only a part of its slot. */
+    private static boolean isCut(Reply reply) {
+        return reply.slots().length == 0 && reply.ids().size() >= SlotList.IDS_MAX;
     }
 
     private void add(Reply reply) {

@@ -1,22 +1,18 @@
 package io.github.sessnode.internal.web;
 
-import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
+import io.github.sessnode.internal.codec.UserName;
 import java.security.Principal;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 
 /**
- * Decides by types whether an authentication of Spring Security has a name. For a principal that Spring does not know, the name is its
- * {@code toString()}, which may show a password's hash, and may differ between two logins. That text counts only if the class is an id.
+ * Decides by types how the name of an authentication of Spring Security is stored. For a principal that Spring does not know, the name is
+ * its {@code toString()}, which may show a password's hash or a key. Only the digest of that text is stored, unless the class is listed.
  *
- * @param setting the name of the setting that lists further classes
- * @param listed the classes whose {@code toString()} the operator has declared to be a name
+ * @param listed the classes whose {@code toString()} the operator has declared to show no secret
  */
-public record PrincipalTypes(String setting, Collection<String> listed) {
+public record PrincipalTypes(Collection<String> listed) {
     /** The name of Spring Security's interface, which only the application's class loader may have. */
     public static final String AUTHENTICATION = "org.springframework.security.core.Authentication";
     /** The name of the interface that holds an authentication. */
@@ -27,37 +23,32 @@ public record PrincipalTypes(String setting, Collection<String> listed) {
             "org.springframework.security.core.AuthenticatedPrincipal", Principal.class.getName());
     private static final List<Class<?>> PLAIN = List.of(CharSequence.class, Number.class, UUID.class, Enum.class);
 
-    /** Returns why an authentication's name must not be used, together with the remedy, or null if it may be used. */
-    public String objectionTo(Object authentication) {
+    /**
+     * Returns the stored form of the name that an authentication has given. The authentication is null if the name has another source.
+     *
+     * @throws IllegalArgumentException if the name differs for each copy of the principal
+     */
+    public UserName nameOf(Object authentication, String name) {
         if (authentication == null || !declarerOf(authentication.getClass(), "getName").getName().equals(USUAL_TOKEN)) {
-            return null;
+            return UserName.shown(name);
         }
         Object principal = Reflection.callAs(authentication, AUTHENTICATION, "getPrincipal");
-        if (principal == null || isPlain(principal.getClass())) {
-            return null;
-        }
         if (principal != authentication && Reflection.isA(principal, AUTHENTICATION)) {
-            return objectionTo(principal);
+            return nameOf(principal, name);
         }
-        if (isAnyOf(principal, NAMED) || isAnyOf(principal, listed) || isId(principal.getClass())) {
-            return null;
+        if (principal == null || isPlain(principal) || isAnyOf(principal, NAMED) || isAnyOf(principal, listed)) {
+            return UserName.shown(name);
         }
-        return "a " + principal.getClass().getName() + " has no name; let that class implement java.security.Principal, or list it in "
-                + setting + " if its toString() is constant and shows no secret";
+        Class<?> type = principal.getClass();
+        boolean isNamedByIdentity = declarerOf(type, "toString") == Object.class && declarerOf(type, "hashCode") == Object.class;
+        if (isNamedByIdentity) {
+            throw new IllegalArgumentException("a " + type.getName() + " has no name; let that class implement java.security.Principal");
+        }
+        return UserName.hidden(name);
     }
 
-    /** An id wraps exactly one plain value, as {@code record UserId(long value)} does. */
-    private static boolean isId(Class<?> type) {
-        List<Field> fields = new ArrayList<>();
-        for (Class<?> part = type; part != null; part = part.getSuperclass()) {
-            fields.addAll(Arrays.asList(part.getDeclaredFields()));
-        }
-        fields.removeIf(field -> Modifier.isStatic(field.getModifiers()));
-        return fields.size() == 1 && isPlain(fields.get(0).getType()) && declarerOf(type, "toString") != Object.class;
-    }
-
-    private static boolean isPlain(Class<?> type) {
-        return type.isPrimitive() || PLAIN.stream().anyMatch(plain -> plain.isAssignableFrom(type));
+    private static boolean isPlain(Object value) {
+        return PLAIN.stream().anyMatch(plain -> plain.isInstance(value));
     }
 
     private static boolean isAnyOf(Object value, Collection<String> typeNames) {
