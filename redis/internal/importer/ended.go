@@ -35,7 +35,7 @@ type marked struct {
 type goneKey struct {
 	key      string
 	imported uint64 // imported is the clock of the last import that wrote the key.
-	used     bool   // used means that its session has had a commit here since then.
+	used     bool   // used means that its session has had a commit here since then, apart from one that stored its user.
 }
 
 // addLeft records that Redis still has a key that was imported at a clock, which may be 0 for none.
@@ -129,7 +129,6 @@ func (t *job) findEnded(ctx context.Context, pass func(entry)) error {
 // could not end it, because the read or the change of its TTL is later than the import.
 func (t *job) endUsed(ctx context.Context, key string) error {
 	id := keyspace.Name{App: t.to.App, Database: t.from.Database, Key: key}.Session(0)
-	isWrite := func(a *replica.Attr) bool { return !model.Has(a.Name, model.Hold) && !mayBeImported(a.Stamp, t.stamp) }
 	for range endAttempts {
 		res, err := t.to.Store.Load(ctx, &replica.Load{Key: id, Peek: true, Deleted: true})
 		if replica.Gone(err) && !errors.Is(err, replica.ErrDestroyed) {
@@ -138,7 +137,7 @@ func (t *job) endUsed(ctx context.Context, key string) error {
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(res.Session.Attrs, isWrite) {
+		if t.isWrittenHere(res.Session) {
 			break
 		}
 		_, err = t.to.Store.Commit(ctx, &replica.Commit{Key: id, Destroy: true, DestroyIf: res.Session.Stamp})
@@ -237,7 +236,8 @@ func (t *job) importedOf(ctx context.Context, sessions []*replica.Session) (keys
 				key = string(own)
 			}
 			if last := lastImport(res.Session, t.stamp); !last.IsZero() {
-				keys = append(keys, markedKey{goneKey{key, last.Clock, last != res.Session.Stamp}, last.Boot})
+				isOnlyIndexed := t.hasLaterUser(res.Session) && mayBeImported(res.Session.Settings.Stamp, t.stamp)
+				keys = append(keys, markedKey{goneKey{key, last.Clock, last != res.Session.Stamp && !isOnlyIndexed}, last.Boot})
 			}
 		})
 	}

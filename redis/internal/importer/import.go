@@ -304,6 +304,11 @@ func (t *job) put(ctx context.Context, e entry, result *Result) error {
 	if unchanged && !f.Stamp.IsZero() && !t.to.Keys.ValueOf(&f, now).Exists() {
 		return ErrDeletedHere
 	}
+	if f.Session != nil && t.stamp.Less(f.Session.Stamp) {
+		if err := t.correctOwner(ctx, f.Name, &e, user, !unchanged); err != nil {
+			return err
+		}
+	}
 	hasOwnTTL := f.Session != nil && t.stamp.Less(f.Session.Settings.Stamp)
 	result.Shortened = !hasOwnTTL && e.until > t.to.Keys.Now().Add(t.to.LifetimeMax()).UnixMilli()
 	if t.hasOwnUser(f.Session) {
@@ -311,12 +316,6 @@ func (t *job) put(ctx context.Context, e entry, result *Result) error {
 	}
 	result.NoUser = len(user) == 0
 	return err
-}
-
-// hasOwnUser reports whether the user of a session, which may be nil, was written or removed here. That wins over the import.
-func (t *job) hasOwnUser(s *replica.Session) bool {
-	isLaterUser := func(a *replica.Attr) bool { return a.Name == model.AttrPrincipal && t.stamp.Less(a.Stamp) }
-	return s != nil && slices.ContainsFunc(s.Attrs, isLaterUser)
 }
 
 // userOf returns the user of an entry. Without a user rule, a session whose value is unchanged keeps the user that it has.
@@ -354,17 +353,7 @@ func (t *job) version(f *keyspace.Found, e entry, user []byte, overflow bool) *r
 		return &replica.Session{Key: key, Stamp: t.stamp, Touched: t.stamp, Ending: replica.Expired, Until: until - until%60_000}
 	}
 	changes := append(e.value.Changes(overflow), f.Name.KeyChanges(key)...)
-	owner := f.Owner()
-	if len(user) == 0 || owner.User != string(user) {
-		owner = rules.Owner{User: string(user)}
-	}
-	if !t.hasOwnUser(f.Session) {
-		owner = t.to.Rules.WithLabel(owner, e.key, &e.value)
-	}
-	if t.recordsStart(f, &e) {
-		owner.Identity = t.identityOf(f, owner.User)
-	}
-	changes = owner.AddTo(changes, nil)
+	changes = t.ownerOf(f, &e, user).AddTo(changes, nil)
 	settings := replica.Settings{Deadline: until, Stamp: t.stamp}
 	if e.until == 0 { // see model.IsUnlimited
 		settings.Idle = time.Duration(until-t.stamp.Wall()) * time.Millisecond

@@ -42,6 +42,11 @@ func OwnerIn(get func(name string) ([]byte, bool)) Owner {
 	return o
 }
 
+// IsOwnerAttr reports whether an attribute is one of those that make up an Owner.
+func IsOwnerAttr(name string) bool {
+	return slices.Contains([]string{model.AttrPrincipal, model.AttrLabel, model.AttrShownUser, model.AttrDevice, model.AttrLastPrincipal}, name)
+}
+
 // OwnerBefore returns the key's owner before the commands.
 func OwnerBefore(v *datatype.Value) Owner {
 	if !v.Existed {
