@@ -42,7 +42,8 @@ type Query struct {
 	only *selection
 	// slideMillis is [replica.Load.SlideMillis].
 	slideMillis uint32
-	// Passive means that the load does not count as a use of the session, and does not end it at its maximum age.
+	// Passive is for a scan. The load does not count as a use of the session, does not end it at its maximum age, and does not keep it in
+	// memory if it was only on disk.
 	Passive bool
 	// scratch may be nil. Otherwise the result may borrow its memory.
 	scratch *Scratch
@@ -97,12 +98,17 @@ func (s *Space) locate(ctx context.Context, n Name, q Query) (Found, error) {
 func (s *Space) load(ctx context.Context, f *Found, q Query) (err error) {
 	l := replica.Load{Key: f.Name.Session(f.Generation), Peek: true, NamesOnly: q.only != nil && q.only.noValues, SlideMillis: q.slideMillis}
 	l.Use = q.only.hasValues() && !q.Passive
+	// Nodes take a load with Deleted for a part of a scan.
+	l.Deleted = q.Passive
 	l.SlideOnly = q.slideMillis != 0 && q.only == holdsOnly && s.rules.LifetimeOf(f.Name.Key) == 0 // Only the session tells its age.
 	if q.only != nil && q.only != namesOnly {
 		l.Only, l.Query = &q.only.Selection, q.only.query
 	}
 	var res replica.Result
 	res, f.borrowed, err = s.loadPaced(ctx, l, q)
+	if l.Deleted {
+		res.Session = liveAttrsOf(res.Session)
+	}
 	f.Survey = nil
 	if l.Query != nil && res.Omitted > 0 {
 		f.Survey = res.Survey
@@ -120,6 +126,14 @@ func (s *Space) load(ctx context.Context, f *Found, q Query) (err error) {
 		f.lacksValues = l.NamesOnly || isString && len(text) == 0
 	}
 	return err
+}
+
+// liveAttrsOf returns what a load without [replica.Load.Deleted] would have returned in place of s, which may be nil.
+func liveAttrsOf(s *replica.Session) *replica.Session {
+	if !model.IsLive(s) {
+		return nil
+	}
+	return s.Visible()
 }
 
 // isNew reports whether a key is missing, and its next session would be the first generation.
