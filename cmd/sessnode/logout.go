@@ -18,6 +18,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/lookup"
+	"github.com/sessnode/sessnode/internal/redis/userscan"
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -87,20 +88,17 @@ func logOut(ctx context.Context, std *display.Streams, finder *lookup.Finder, us
 	result, err := finder.EndUser(ctx, user, block)
 	done()
 	defer std.Waiting("reading the other sessions")()
-	if !quick {
-		err = cmp.Or(err, finder.EndUnindexed(ctx, user, block, &result))
+	if !quick || block > 0 && err == nil {
+		err = cmp.Or(err, finder.Complete(ctx, user, block, quick, &result))
 	}
-	r := logoutReport{User: user, Applications: result.Ended, Unindexed: result.Unindexed, Userless: result.Userless, lacksRules: result.LacksRules}
+	r := logoutReport{User: user, Applications: result.Ended, Unindexed: result.Unindexed, lacksRules: result.LacksRules}
+	r.setUserless(result.Userless)
 	for _, count := range result.Ended {
 		r.Sessions += count
 	}
 	err = cmp.Or(err, incompleteLogout(result))
 	if err == nil && block > 0 {
 		r.Blocked = block.String()
-		r.WithoutUsers, err = finder.AppsWithoutUsers(ctx, result)
-		if err == nil {
-			r.WithoutUserRule, err = finder.LibrariesWithoutUserRule(ctx, result.Apps)
-		}
 	}
 	r.Complete = err == nil
 	return r, err
@@ -114,37 +112,52 @@ type logoutReport struct {
 	Blocked      string         `json:"blocked,omitempty"` // Blocked is for how long the user gets no new session.
 	Complete     bool           `json:"complete"`          // no session of the user is left
 
-	// WithoutUsers has the applications in which a block may have no effect, because none of their sessions has a user.
+	// WithoutUsers has the applications in which no session has a user, so that the command may have had no effect.
 	WithoutUsers []string `json:"applications_without_users,omitempty"`
-	// WithoutUserRule has, by application, the named libraries on which a block has no effect unless they send SESSION.LOGIN.
-	WithoutUserRule map[string][]string `json:"libraries_without_user_rule,omitempty"`
-	// Userless has, by application, those of several libraries that have sessions left, but none with a user.
+	// Userless has, by application, the named libraries that have sessions, but none with a user.
 	Userless map[string][]string `json:"libraries_without_users,omitempty"`
+	// WithoutUserRule has, by application, the named libraries that have neither a user rule nor a session with a user.
+	WithoutUserRule map[string][]string `json:"libraries_without_user_rule,omitempty"`
 	// Unindexed counts, by application, the sessions of other users that are older than their user rule.
 	Unindexed map[string]int `json:"unindexed,omitempty"`
 
+	userless   map[string][]lookup.Userless // userless has, by application, all that the three fields above have.
 	lacksRules bool
 }
 
+func (r *logoutReport) setUserless(all []lookup.Userless) {
+	r.userless, r.Userless, r.WithoutUserRule = map[string][]lookup.Userless{}, map[string][]string{}, map[string][]string{}
+	for _, u := range all {
+		r.userless[u.App] = append(r.userless[u.App], u)
+		if u.Library == userscan.WholeApp {
+			r.WithoutUsers = append(r.WithoutUsers, u.App)
+			continue
+		}
+		if u.HasSessions {
+			r.Userless[u.App] = append(r.Userless[u.App], u.Library)
+		}
+		if !u.HasRule {
+			r.WithoutUserRule[u.App] = append(r.WithoutUserRule[u.App], u.Library)
+		}
+	}
+}
+
 func (r logoutReport) warn(w io.Writer) {
-	for _, app := range r.WithoutUsers {
-		fmt.Fprintf(w, "WARNING: no session of application %s has a user. If anybody is logged in there, sessnode cannot see the logins, so the "+
-			"logout and the block have no effect there: say where the user is, as with a user: rule, and repeat the command\n", display.Quote(app))
-	}
-	for _, app := range slices.Sorted(maps.Keys(r.WithoutUserRule)) {
-		for _, library := range r.WithoutUserRule[app] {
-			fmt.Fprintf(w, "WARNING: no rule says where library %s has its user, so the logout and the block have no effect on its sessions in "+
-				"application %s, unless that sends SESSION.LOGIN: add a user: rule, and repeat the command\n", display.Escape(library), display.Quote(app))
-		}
-	}
-	for _, app := range slices.Sorted(maps.Keys(r.Userless)) {
-		for _, library := range r.Userless[app] {
-			if slices.Contains(r.WithoutUsers, app) || slices.Contains(r.WithoutUserRule[app], library) {
-				continue
+	for _, app := range slices.Sorted(maps.Keys(r.userless)) {
+		var libraries []string
+		for _, u := range r.userless[app] {
+			if u.Library != userscan.WholeApp {
+				libraries = append(libraries, display.Escape(u.Library))
 			}
-			fmt.Fprintf(w, "WARNING: no remaining session of library %s in application %s has a user. If anybody is logged in there, the command "+
-				"has no effect there: add or correct its user: rule, and repeat the command\n", display.Escape(library), display.Quote(app))
 		}
+		where, rule := "application "+display.Quote(app), "a user: rule"
+		if named := "library " + strings.Join(libraries, " or "); !slices.Contains(r.WithoutUsers, app) {
+			where = named + " in " + where
+		} else if len(libraries) > 0 {
+			rule += " for " + named
+		}
+		fmt.Fprintf(w, "WARNING: no session of %s has a user. If anybody is logged in there, sessnode cannot see the logins, so the command "+
+			"has no effect there: add or correct %s, or send SESSION.LOGIN, and repeat the command\n", where, rule)
 	}
 	for _, app := range slices.Sorted(maps.Keys(r.Unindexed)) {
 		fmt.Fprintf(w, "WARNING: when application %s logs users out itself, it misses %s from before its user rule: run 'sessnode reindex'\n",
@@ -182,13 +195,13 @@ func printLogout(w io.Writer, r logoutReport) error {
 	var withUsers []string
 	for _, app := range slices.Sorted(maps.Keys(r.Applications)) {
 		fmt.Fprintf(&text, "ended %s of %s in %s\n", sessionCount(r.Applications[app]), display.QuoteUser(r.User), display.Quote(app))
-		if !slices.Contains(r.WithoutUsers, app) && len(r.WithoutUserRule[app])+len(r.Userless[app]) == 0 {
+		if len(r.userless[app]) == 0 {
 			withUsers = append(withUsers, display.Quote(app))
 		}
 	}
 	switch {
 	case r.Blocked == "":
-	case len(r.WithoutUsers)+len(r.WithoutUserRule)+len(r.Userless) == 0:
+	case len(r.userless) == 0:
 		fmt.Fprintf(&text, "new sessions are refused for %s\n", r.Blocked)
 	case len(withUsers) > 0:
 		fmt.Fprintf(&text, "new sessions are refused for %s in %s\n", r.Blocked, strings.Join(withUsers, ", "))

@@ -2,7 +2,6 @@ package keyspace
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -15,117 +14,125 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// ScanUsers reads the user out of each key that has a user rule. That is no use of the sessions.
-//
-// The users of one library can hide that those of another are not found. So with several libraries, it also reads the sessions of each
-// until one has a user.
+// scanPageKeys is the number of ids after which a scan considers whether it can end.
+const scanPageKeys = 1000
+
+// ScanUsers reads the user out of each key that has a user rule. It reads other sessions only until their group has shown a user. That is
+// no use of the sessions.
 func (s *Space) ScanUsers(ctx context.Context, options userscan.Options) (userscan.Result, error) {
-	scan := &userScan{space: s, options: options, comparesLibraries: len(s.rules.Uses) > 1, hasUsers: map[string]bool{}}
-	if !s.rules.HasUserRules() && !scan.comparesLibraries {
-		return userscan.Result{}, nil
-	}
-	listing := Listing{Store: s.store, App: options.App, End: model.Databases}
-	err := listing.Slots(ctx, func(ids []string) error {
-		return parallel.ForAll(ids, func(id string) error { return scan.visit(ctx, id) })
-	})
-	scan.result.Partial = listing.Partial
-	for _, library := range slices.Sorted(maps.Keys(scan.hasUsers)) {
-		if !scan.hasUsers[library] {
-			scan.result.Userless = append(scan.result.Userless, library)
+	scan := s.newUserScan(options)
+	listing := Listing{Store: s.store, App: options.App, End: model.Databases, All: true}
+	var err error
+	for at, isLast := uint64(0), false; !isLast && err == nil && !scan.isDone(); {
+		var bySlot [][]string
+		bySlot, at, err = listing.Page(ctx, at, scanPageKeys)
+		isLast = at == 0
+		if err == nil {
+			err = parallel.ForAll(slices.Concat(bySlot...), func(id string) error { return scan.visit(ctx, id) })
 		}
 	}
+	scan.result.Partial = listing.Partial
 	return scan.result, err
 }
 
 // userScan is one call of ScanUsers.
 type userScan struct {
-	space             *Space
-	options           userscan.Options
-	comparesLibraries bool
+	space   *Space
+	options userscan.Options
 
-	mu       sync.Mutex // mu guards the fields below.
-	result   userscan.Result
-	hasUsers map[string]bool // hasUsers has an entry for each library of which a session was read.
+	mu     sync.Mutex // mu guards result.
+	result userscan.Result
+}
+
+func (s *Space) newUserScan(options userscan.Options) *userScan {
+	u := &userScan{space: s, options: options, result: userscan.Result{Groups: userscan.Groups{userscan.WholeApp: {}}}}
+	withoutRule := s.rules.LibrariesWithoutUserRule()
+	for _, use := range s.rules.Uses {
+		u.result.Groups.Add(use.String(), userscan.Group{HasRule: !slices.Contains(withoutRule, use.String())})
+	}
+	for _, ended := range options.Ended {
+		database, key, _ := model.KeyOf(ended.Key.ID, ended)
+		f := Found{Name: Name{options.App, database, key}, Part: datatype.Part{Session: ended}}
+		u.noteInGroups(key, s.ValueOf(&f, time.Now()))
+	}
+	return u
+}
+
+// isDone reports whether further sessions could change nothing that the caller needs.
+func (u *userScan) isDone() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, g := range u.result.Groups {
+		if !g.HasUser {
+			return false
+		}
+	}
+	return u.options.OnlyGroups || !u.space.rules.HasUserRules()
 }
 
 func (u *userScan) visit(ctx context.Context, id string) error {
+	if replica.WellFormedID(id) && !u.options.AllClients && u.space.rules.UserRuleOf(id) == nil {
+		return nil
+	}
 	database := model.ParseID(id).Database
 	key, isListed, err := u.space.ListedKey(ctx, u.options.App, database, id, new(datatype.ScanFilter))
 	if err != nil || !isListed {
 		return err
 	}
-	if u.space.rules.UserRuleOf(key) == nil && u.libraryInDoubt(key) == "" {
+	counts := !u.options.OnlyGroups && u.space.rules.UserRuleOf(key) != nil
+	if !counts && !u.isInDoubt(key) {
 		return nil
 	}
-	var waited time.Duration
-	for giveUpAt := time.Now().Add(writeTimeout); time.Now().Before(giveUpAt); waited += awaitHold(ctx, waited) {
-		if err := u.try(ctx, Name{u.options.App, database, key}); err != errAgain {
-			return err
+	var count func()
+	err = u.space.Reindex(ctx, Name{u.options.App, database, key}, func(v *datatype.Value) rules.Owner {
+		count = nil
+		stored := rules.OwnerIn(v.Stored.Get)
+		u.noteInGroups(key, v)
+		if !counts || !v.Exists() || v.IsGoSession(key) {
+			return stored
 		}
-	}
-	return errBusy
-}
-
-// try returns errAgain if another writer keeps it from correcting the index.
-func (u *userScan) try(ctx context.Context, n Name) error {
-	f, err := u.space.findPassively(ctx, n)
-	if err != nil {
-		return err
-	}
-	v := u.space.ValueOf(&f, time.Now())
-	if !v.Exists() || v.IsGoSession(n.Key) {
-		return nil
-	}
-	owner := u.space.rules.PresentOwner(n.Key, v)
-	u.noteLibrary(n.Key, owner.User != "")
-	if u.space.rules.UserRuleOf(n.Key) == nil {
-		return nil
-	}
-	isIndexed := owner.User == f.Owner().User
-	if !isIndexed && u.options.Reindex {
-		if err := u.index(ctx, &f, owner); err != nil {
-			return err
+		owner := u.space.rules.PresentOwner(key, v)
+		count = func() { u.count(v.Stored.Key.ID, owner.User, owner.User == stored.User) }
+		if owner.User == stored.User || !u.options.Reindex {
+			return stored
 		}
-	}
-	u.count(n.Session(f.Generation).ID, owner.User, isIndexed)
-	return nil
-}
-
-// index stores the owner of a key. That is neither a login nor a logout, so it meets no limit and causes no event.
-func (u *userScan) index(ctx context.Context, f *Found, owner rules.Owner) error {
-	if u.space.foreignHold(f, nil, time.Now()) != "" {
-		return errAgain
-	}
-	c := replica.Commit{Key: f.Name.Session(f.Generation), If: f.Session.Stamp, Peek: true, Changes: owner.AddTo(nil, f.Session)}
-	_, err := u.space.store.Commit(ctx, &c)
-	if IsConflict(err) {
-		return errAgain
+		return owner
+	})
+	if err == nil && count != nil {
+		count()
 	}
 	return err
 }
 
-// libraryInDoubt returns the library of a key if none of its sessions has shown a user yet, or "".
-func (u *userScan) libraryInDoubt(key string) string {
-	if !u.comparesLibraries {
-		return ""
+// groupsOf returns the groups to which a key belongs. It returns none for a key that is no session, or that has no logins.
+func (u *userScan) groupsOf(key string) []string {
+	if library := u.space.rules.LibraryWithLogins(key); library != "" {
+		return []string{userscan.WholeApp, library}
 	}
-	library := u.space.rules.LibraryWithLogins(key)
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if u.hasUsers[library] {
-		return ""
+	if u.space.rules.MayHaveLogins(key) || replica.WellFormedID(key) {
+		return []string{userscan.WholeApp}
 	}
-	return library
+	return nil
 }
 
-func (u *userScan) noteLibrary(key string, hasUser bool) {
-	library := u.libraryInDoubt(key)
-	if library == "" {
-		return
-	}
+// isInDoubt reports whether a key belongs to a group that has shown no user yet.
+func (u *userScan) isInDoubt(key string) bool {
+	names := u.groupsOf(key)
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.hasUsers[library] = u.hasUsers[library] || hasUser
+	return slices.ContainsFunc(names, func(name string) bool { return !u.result.Groups[name].HasUser })
+}
+
+func (u *userScan) noteInGroups(key string, v *datatype.Value) {
+	if !u.isInDoubt(key) {
+		return
+	}
+	names, part := u.groupsOf(key), userscan.Group{HasSessions: !v.IsGoSession(key), HasUser: u.space.rules.ShowsUser(key, v)}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, name := range names {
+		u.result.Groups.Add(name, part)
+	}
 }
 
 func (u *userScan) count(id, user string, isIndexed bool) {

@@ -1,11 +1,13 @@
 package rules
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/redis/rulereport"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/userpath"
 )
@@ -30,19 +32,33 @@ func (a *Advisor) NoteUserCommand(app string) {
 // NoteStoredUser takes any use of a key that is stored with a user. After a restart, that may come long before the next login.
 func (a *Advisor) NoteStoredUser(app, key string, v *datatype.Value) {
 	m := a.matchesOf(app)
-	if !m.otherUsers.isFound.Load() && a.rules.showsUser(key, v) {
+	if !m.otherUsers.isFound.Load() && a.rules.ShowsUser(key, v) {
 		m.otherUsers.isFound.Store(true)
 	}
 	for _, keys := range a.rules.libraryKeys {
 		isFound := &m.libraries[keys.useIndex].users.isFound
-		if !isFound.Load() && keys.glob.Matches(key) && a.rules.showsUser(key, v) {
+		if !isFound.Load() && keys.glob.Matches(key) && a.rules.ShowsUser(key, v) {
 			isFound.Store(true)
 		}
 	}
 }
 
-// showsUser reports whether a value proves that users are found. A stored user alone does not, because an earlier rule may have found it.
-func (r *Set) showsUser(key string, v *datatype.Value) bool {
+// AwaitsNamedUser reports whether only SESSION.LOGIN can give a key a user, and no such session of its library has been seen.
+func (a *Advisor) AwaitsNamedUser(app, key string) bool {
+	if a.rules.UserRuleOf(key) != nil {
+		return false
+	}
+	m := a.matchesOf(app)
+	return !m.otherUsers.isFound.Load() || slices.ContainsFunc(a.rules.libraryKeys, func(keys *libraryKeys) bool {
+		return keys.glob.Matches(key) && !m.libraries[keys.useIndex].users.isFound.Load()
+	})
+}
+
+// ShowsUser reports whether a stored value proves that users are found. A stored user alone does not, because an earlier rule may have found it.
+func (r *Set) ShowsUser(key string, v *datatype.Value) bool {
+	if v.IsGoSession(key) && len(model.Principal(v.Stored)) > 0 {
+		return true
+	}
 	return OwnerBefore(v).IsNamed || len(r.UserRuleOf(key).LoadedUser(v)) > 0
 }
 

@@ -85,12 +85,18 @@ func (r Set) LibrariesWithoutUserRule() (names []string) {
 // LibraryWithLogins returns the named library of which a key is a session, or "". It also returns "" under user:none.
 func (r Set) LibraryWithLogins(key string) string {
 	i := slices.IndexFunc(r.libraryKeys, func(keys *libraryKeys) bool { return keys.glob.Matches(key) })
-	user := r.UserRuleOf(key)
-	lacksLogins := user != nil && user.Path == noUserPath
-	if i < 0 || lacksLogins || !r.Of(key).Protects() {
+	if i < 0 || !r.Of(key).Protects() || !r.MayHaveLogins(key) {
 		return ""
 	}
 	return r.libraryKeys[i].use.String()
+}
+
+// MayHaveLogins reports whether a key has a session rule or a user rule, and is not under user:none.
+func (r Set) MayHaveLogins(key string) bool {
+	if user := r.UserRuleOf(key); user != nil {
+		return user.Path != noUserPath
+	}
+	return r.Of(key).Protects()
 }
 
 // getUserFrom reports whether a rule says where some of the keys have their user, as far as the texts of the patterns show that.

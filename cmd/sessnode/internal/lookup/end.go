@@ -71,15 +71,17 @@ type Logout struct {
 	Silent  []string       // members that did not answer
 	Partial bool           // a member is unreachable, and may hold other sessions
 
-	Apps       []string            // Apps has the applications that were searched.
-	Unindexed  map[string]int      // Unindexed counts, by application, the sessions of other users that are older than their user rule.
-	Userless   map[string][]string // Userless has userscan.Result.Userless by application.
-	LacksRules bool                // LacksRules means that the nodes are too old to tell their rules, so that only the index was searched.
+	Apps       []string       // Apps has the applications that were searched.
+	Unindexed  map[string]int // Unindexed counts, by application, the sessions of other users that are older than their user rule.
+	Userless   []Userless
+	LacksRules bool // LacksRules means that the nodes are too old to tell their rules, so that only the index was searched.
+
+	ended *endedSessions
 }
 
 // EndUser logs a user out, and refuses the user's logins for the duration of block. The result is valid beside an error.
 func (f *Finder) EndUser(ctx context.Context, user string, block time.Duration) (Logout, error) {
-	done := Logout{Ended: map[string]int{}, Unindexed: map[string]int{}, Userless: map[string][]string{}}
+	done := Logout{Ended: map[string]int{}, Unindexed: map[string]int{}, ended: &endedSessions{byApp: map[string][]*replica.Session{}}}
 	apps, silent, partial, err := f.Apps(ctx)
 	done.Apps, done.Silent, done.Partial = apps, silent, partial
 	if err != nil {
@@ -112,6 +114,7 @@ func (l userLogout) run(ctx context.Context, apps []string, done *Logout) (err e
 		if err != nil {
 			return false, err
 		}
+		done.ended.keep(ctx, l.store, key)
 		wasLive, err := l.redis.EndSession(ctx, key, replica.ReasonOperator)
 		if why := Survivor(m); why != nil && wasLive {
 			once.Do(func() { survivor = why })

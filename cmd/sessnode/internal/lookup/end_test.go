@@ -1,6 +1,7 @@
 package lookup
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -10,8 +11,10 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -81,9 +84,9 @@ func TestEndUser(t *testing.T) {
 		f := c.finder("")
 		got, err := f.EndUser(t.Context(), "ann", 0)
 		want := Logout{
-			Ended: map[string]int{"shop": 1, "blog": 1}, Apps: []string{"blog", "shop"}, Unindexed: map[string]int{}, Userless: map[string][]string{},
+			Ended: map[string]int{"shop": 1, "blog": 1}, Apps: []string{"blog", "shop"}, Unindexed: map[string]int{},
 		}
-		if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(Logout{})); err != nil || diff != "" {
 			t.Errorf("%v; (-want +got):\n%s", err, diff)
 		}
 		for _, id := range []string{former, renewed, switched} {
@@ -172,13 +175,24 @@ func TestLogoutInAPartition(t *testing.T) {
 func TestAppsWithoutUsers(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.create("shop", goID, "ann")
+		c.create("anonymous", goID, "")
 		c.redis(0, "blog", "SET sess:"+expressID+" v")
+		c.redis(0, "cache", "SET page v")
+		c.redis(0, "named", "SET sess:"+expressID+" v", "SESSION.LOGIN sess:"+expressID+" ann")
 		clientKey, err := wire.DevelopmentKey().ClientKey()
 		c.must(err)
 		for _, f := range []*Finder{c.finder(""), c.finderWith("", clientKey)} {
-			got, err := f.AppsWithoutUsers(t.Context(), Logout{Apps: []string{"blog", "shop", "shpo"}})
-			if err != nil || strings.Join(got, " ") != "blog shpo" {
-				t.Errorf("got %q, %v, want blog and shpo", got, err)
+			f.RulesInUse = func(context.Context, *client.Client, string) ([]redis.Rules, error) { return nil, nil }
+			for block, want := range map[time.Duration]string{0: "blog", time.Second: "anonymous blog cache shpo"} {
+				done := Logout{Apps: strings.Fields("anonymous blog cache named shop shpo"), ended: new(endedSessions)}
+				c.must(f.Complete(t.Context(), "bob", block, true, &done))
+				var got []string
+				for _, u := range done.Userless {
+					got = append(got, u.App)
+				}
+				if strings.Join(got, " ") != want {
+					t.Errorf("with a block of %v: got %q, want %s", block, got, want)
+				}
 			}
 		}
 	})

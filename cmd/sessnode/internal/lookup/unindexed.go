@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
@@ -14,12 +13,13 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// EndUnindexed completes [Finder.EndUser] with the sessions that are older than their user rule, and adds them to done. It must read all
-// sessions that have such a rule, so it comes second.
-func (f *Finder) EndUnindexed(ctx context.Context, user string, block time.Duration, done *Logout) (err error) {
+// Complete completes [Finder.EndUser] with the sessions that are older than their user rule, and with [Logout.Userless]. It must read all
+// sessions that have such a rule, so it comes second. With quick it ends none, and reads only as many as Logout.Userless needs.
+func (f *Finder) Complete(ctx context.Context, user string, block time.Duration, quick bool, done *Logout) (err error) {
 	for _, app := range done.Apps {
 		logout := userLogout{store: f.client, redis: f.redis, user: user, block: block}
-		err = cmp.Or(err, f.endUnindexedIn(ctx, app, logout, done))
+		options := userscan.Options{App: app, User: user, OnlyGroups: quick, AllClients: block > 0, Ended: done.ended.of(app)}
+		err = cmp.Or(err, f.completeApp(ctx, logout, options, done))
 	}
 	if err != nil {
 		return fmt.Errorf("the user may still have sessions that are older than their user rule: %w", err)
@@ -27,24 +27,37 @@ func (f *Finder) EndUnindexed(ctx context.Context, user string, block time.Durat
 	return nil
 }
 
-func (f *Finder) endUnindexedIn(ctx context.Context, app string, logout userLogout, done *Logout) error {
+func (f *Finder) completeApp(ctx context.Context, logout userLogout, options userscan.Options, done *Logout) error {
+	app := options.App
 	inUse, err := f.RulesInUse(ctx, f.client, app)
-	if errors.Is(err, errors.ErrUnsupported) {
+	switch {
+	case errors.Is(err, errors.ErrUnsupported):
 		done.LacksRules = true
 		return nil
+	case err != nil:
+		return err
+	case len(inUse) == 0:
+		inUse, options.OnlyGroups = []redis.Rules{{}}, true
 	}
+	groups := userscan.Groups{}
 	for _, rules := range inUse {
-		found, scanErr := f.scanUsers(ctx, rules, userscan.Options{App: app, User: logout.user})
+		found, scanErr := f.scanUsers(ctx, rules, options)
+		err = cmp.Or(err, scanErr)
 		done.Partial = done.Partial || found.Partial
+		for name, g := range found.Groups {
+			groups.Add(name, g)
+		}
 		if found.Unindexed > 0 {
 			done.Unindexed[app] = found.Unindexed
 		}
-		if len(found.Userless) > 0 {
-			done.Userless[app] = slices.Compact(slices.Sorted(slices.Values(append(done.Userless[app], found.Userless...))))
+		if !options.OnlyGroups {
+			// This asks the index again, because a request may have put a session there and moved it to a slot that the scan had passed.
+			logout.unindexed = found.IDs
+			err = cmp.Or(err, logout.run(ctx, []string{app}, done))
 		}
-		// This asks the index again, because a request may have put a session there and moved it to a slot that the scan had passed.
-		logout.unindexed = found.IDs
-		err = cmp.Or(err, scanErr, logout.run(ctx, []string{app}, done))
+	}
+	if err == nil {
+		done.Userless = append(done.Userless, userlessAmong(app, groups, logout.block > 0)...)
 	}
 	return err
 }
