@@ -28,6 +28,9 @@ func (s *Space) countUser(ctx context.Context, st *Step, n Name, v *datatype.Val
 	if len(rule.LoadedUser(v)) == 0 {
 		return
 	}
+	if !rules.OwnerBefore(v).IsNamed {
+		s.advisor.NoteUnindexed(n.App)
+	}
 	count := &Step{By: st.By, Access: datatype.Writes, giveUpAt: time.Now().Add(countingTimeout), Apply: func(v *datatype.Value) {
 		if user := rule.LoadedUser(v); len(user) > 0 && hasShownNoUser(v.Stored) {
 			v.Extra = set.WithLabel(rules.OwnerBefore(v).Showing(string(user)), n.Key, v).AddTo(nil, nil)

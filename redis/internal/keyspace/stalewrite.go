@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/rules"
@@ -57,7 +58,9 @@ func (s *Space) useOf(by *Caller, f *Found, v *datatype.Value) keyUse {
 func (s *Space) noteRead(ctx context.Context, rule *rules.Rule, st *Step, f *Found, v *datatype.Value) error {
 	s.noteLookup(st, v.Existed)
 	s.noteStoredUser(f.Name, v)
-	s.advisor.NoteUnindexed(f.Name.App, f.Name.Key, v)
+	if v.Existed && len(model.Principal(v.Stored)) > 0 {
+		s.advisor.CheckIndex(f.Name.App, f.Name.Key, v)
+	}
 	s.countUser(ctx, st, f.Name, v)
 	if st.Access&datatype.Looks == 0 {
 		return nil
