@@ -63,6 +63,27 @@ func TestRound(t *testing.T) {
 	}
 }
 
+// TestDjangoBesideTheRelease compares this build with itself.
+func TestDjangoBesideTheRelease(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs ten processes")
+	}
+	binary, workloads := buildSessnode(t), []string{djangoUserPool, djangoGuestPool}
+	plan := Plan{
+		Products: []string{"front"}, Workloads: workloads, Parts: []string{PartRelease}, Rounds: 1, Sessions: 100,
+		Dir: t.TempDir(), Sessnode: binary, From: filepath.Dir(binary), Say: t.Logf, lease: testenv.Lease,
+	}
+	var r report.Results
+	if err := Run(t.Context(), plan, r.Add); err != nil {
+		t.Fatal(err)
+	}
+	for _, w := range workloads {
+		if _, isMeasured := r.Modes["front"][report.OverRelease(w)]; !isMeasured {
+			t.Errorf("%s was not measured", w)
+		}
+	}
+}
+
 // TestSite measures both interfaces of real nodes with disks for a moment.
 func TestSite(t *testing.T) {
 	if testing.Short() {
