@@ -150,3 +150,20 @@ func TestUserFromBeforeTheStartCountsOnlyIfTheRulesStillFindIt(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandForUsersShowsWhetherTheyWereNamedBeforeTheStart(t *testing.T) {
+	key := "sess:" + strings.Repeat("a", 32)
+	for _, isNamed := range []bool{true, false} {
+		store := clienttest.NewStore()
+		before := dial(t, serveTest(t, Config{Store: store, Rules: mustParseRules(t, "", "express")}))
+		before.do("SET", key, `{"passport":{"user":"ann"}}`)
+		if isNamed {
+			before.do("SESSION.LOGIN", key, "ann")
+		}
+		s, c := serveAndDial(t, Config{Store: store})
+		c.transcript("SESSION.LOGOUT ann → 1")
+		if got := s.advisor.Matches().Applications[0].Unruled(); (len(got) == 0) != isNamed {
+			t.Errorf("with SESSION.LOGIN %v: the sessions %q have no rule", isNamed, got)
+		}
+	}
+}

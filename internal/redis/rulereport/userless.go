@@ -20,6 +20,23 @@ func (a *Application) HasUsers() bool {
 	return a.OtherUsers.Found || slices.ContainsFunc(a.Libraries, func(l Library) bool { return l.Users.Found })
 }
 
+// Unruled describes the sessions in which no rule could find a user, and for which the application has named none. A rule that finds
+// nobody may have met only guests, but the lack of a rule is certain from the first session on. Each result follows the word "sessions".
+func (a *Application) Unruled() (all []string) {
+	hasRule := a.OtherUsers.Path != ""
+	for _, l := range a.Libraries {
+		hasRule = hasRule || l.Users.Path != ""
+		if !l.Users.Found && l.Users.Sessions > 0 && l.Users.Path == "" {
+			all = append(all, "of "+l.Name)
+		}
+	}
+	lacksRule := a.CommandWithoutRule || a.OtherUsers.Sessions > 0 && !hasRule
+	if len(all) == 0 && lacksRule && !a.HasUsers() {
+		return []string{"of any library"}
+	}
+	return all
+}
+
 // Userless has at most one result for each library, and one for all other sessions.
 func (a *Application) Userless() (all []Userless) {
 	add := func(which string, search UserSearch) {

@@ -10,14 +10,24 @@ import (
 // application's logins and its commands on users may go through different proxies.
 func userWarnings(apps []rulereport.Application) (all []warning.Warning) {
 	for _, app := range apps {
-		if !app.UserCommand || app.HasUsers() {
-			continue
-		}
-		groups := app.Userless()
-		for _, g := range groups[:min(len(groups), perAppMax)] {
-			// The text has no current count, so that 'sessnode members' can join those of several nodes.
-			all = append(all, warning.UsersNotFound.With(rulereport.ManySessions, g.Which, app.Name, g.Cause))
+		if app.UserCommand {
+			ofApp := userWarningsOf(app)
+			all = append(all, ofApp[:min(len(ofApp), perAppMax)]...)
 		}
 	}
 	return all[:min(len(all), totalMax)]
+}
+
+func userWarningsOf(app rulereport.Application) (all []warning.Warning) {
+	for _, which := range app.Unruled() {
+		all = append(all, warning.NoUserRule.With(app.Name, which))
+	}
+	if len(all) > 0 || app.HasUsers() {
+		return all
+	}
+	for _, g := range app.Userless() {
+		// The text has no current count, so that 'sessnode members' can join those of several nodes.
+		all = append(all, warning.UsersNotFound.With(rulereport.ManySessions, g.Which, app.Name, g.Cause))
+	}
+	return all
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -33,7 +34,18 @@ func (s *Space) isOnSite(ctx context.Context, session replica.Key, site rules.Si
 	if isNamed && !replica.WellFormedID(session.ID) && !model.HasFormerPrefix(session.ID) {
 		s.advisor.NoteLogin(session.App, database, key)
 	}
+	if isNamed && s.advisor.AwaitsNamedUser(session.App, key) {
+		s.showToAdvisor(ctx, session, Name{session.App, database, key})
+	}
 	return !s.rules.HasSites() || isNamed && s.rules.SiteOf(database, key) == site, nil
+}
+
+// showToAdvisor lets the advisor see whether a listed session has got its user from the application, or from an earlier rule.
+func (s *Space) showToAdvisor(ctx context.Context, session replica.Key, n Name) {
+	stored, _ := sessions.Peek(ctx, s.store, session) // After a failure, the next session or command serves as well.
+	if stored != nil {
+		s.noteStoredUser(n, s.ValueOf(&Found{Name: n, Part: datatype.Part{Session: stored}}, time.Now()))
+	}
 }
 
 // Current is the session from which a command on a user was sent, as KEEP and CURRENT name it.

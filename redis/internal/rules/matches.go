@@ -101,6 +101,7 @@ func (a *Advisor) reportOf(name string, app *matches) rulereport.Application {
 	report := rulereport.Application{
 		Name: name, OtherKeys: app.otherKeys.Load(), OtherUsers: app.otherUsers.report(), UserCommand: isRecent(app.userCommandAt.Load()),
 	}
+	report.CommandWithoutRule = report.UserCommand && !a.rules.HasUserRules()
 	for i, use := range a.rules.Uses {
 		m := &app.libraries[i]
 		m.mu.Lock()
