@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -239,6 +240,41 @@ func TestCheckPrintsNoPatternThatCoversAnotherSite(t *testing.T) {
 		}
 		if got := strings.TrimSpace(r.try("KEYS '" + c.match + "'")); c.obstacle == "" && got != c.prefixes+id {
 			t.Errorf("for %s, Redis finds %q", c.match, got)
+		}
+	}
+}
+
+func TestCheckPrintsNoPatternThatCoversOtherKeys(t *testing.T) {
+	const express, uuid = "[-A-Za-z0-9_]{32}", "[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}"
+	const queue, laravel = "RPUSH shop:bull:mail:wait job", "laravel_database_laravel_cache_:"
+	throttle := "SET " + laravel + strings.Repeat("0a", 20) + " 1 EX 60"
+	r, exact := startRealRedis(t, t.TempDir(), "r"), "shop:"+strings.Repeat("[^:]", 32)
+	for _, c := range []struct{ library, prefix, ids, others, match, sharedWith string }{
+		{"express=shop:", "shop:", express, "SET shop:visits 1 EX 600", "shop:*", ""},
+		{"express=shop:", "shop:", express, "SELECT 1;" + queue + ";SELECT 0", "shop:*", ""},
+		{"express=shop:", "shop:", express, queue, exact, ""},
+		{"none", "shop:", express, queue, exact, ""},
+		{"express=shop:", "shop:", express, "XADD shop:log * a b", exact, ""},
+		{"express=shop:", "shop:", express, "SET shop:cache:home v EX 600", exact, ""},
+		{"express=shop:", "shop:", express, "HSET shop:users:7 name ann", exact, ""},
+		{"express=shop:", "shop:", express, "SET shop:admin:sess:" + testID(0, 24) + " v EX 600", exact, ""},
+		{"express=shop:", "shop:", express, "RPUSH shop:jobs-" + strings.Repeat("q", 27) + " job", "", "job queue"},
+		{"better-auth=", "", "[A-Za-z0-9]{32}", "SET active-sessions-7 v EX 600;" + queue, "", "job queue"},
+		{"authjs", "user:session:", uuid, "SET user:session:by-user-id:7 v;SET user:7 v", "", "without a TTL"},
+		{"laravel", laravel, "[A-Za-z0-9]{40}", throttle, laravel + "*", ""},
+		{"laravel", laravel, "[A-Za-z0-9]{40}", throttle + ";SET " + laravel + "home v EX 60", laravel + strings.Repeat("[^:]", 40), ""},
+		{"none", laravel, "[A-Za-z0-9]{40}", throttle + ";SET " + laravel + "home v EX 60", laravel + strings.Repeat("[^:]", 40), ""},
+	} {
+		r.do(slices.Concat([]string{"FLUSHALL"}, sessionsOfForm(c.prefix, c.ids), strings.Split(c.others, ";"))...)
+		_, out, errOut := run(t, "check", "-json", "-redis-sessions", c.library, r.url())
+		var report redischeck.Report
+		if err := json.Unmarshal([]byte(out), &report); err != nil {
+			t.Fatalf("%+v: %v: %s", c, err, errOut)
+		}
+		groups := slices.Concat(report.Sessions, report.PossibleSessions)
+		i := slices.IndexFunc(groups, func(s redischeck.Sessions) bool { return s.Keys > 1 })
+		if i < 0 || groups[i].Match != c.match || !strings.Contains(groups[i].MatchObstacle, c.sharedWith) {
+			t.Errorf("%+v: got %+v", c, groups)
 		}
 	}
 }

@@ -30,7 +30,7 @@ var besideSessions = map[string][]string{
 		"SADD spring:session:expirations:1800000000000 x", "SET spring:session:sessions:expires:6f9619ff-8b86-4d01-b42d-00c04fc964ff x",
 	},
 	"better-auth": {"SET better-auth:active-sessions-7 x"},
-	"authjs":      {"SET user:7 x", "SET user:email:ann@example.com 7", "SET user:session:by-user-id:7 x", "SET user:account:github:1 x"},
+	"authjs":      {"SET user:session:by-user-id:7 x"},
 }
 
 func TestMigration(t *testing.T) {

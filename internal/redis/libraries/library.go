@@ -22,6 +22,8 @@ type Library struct {
 	// without SessionLabel.
 	Indexes      []string
 	SessionLabel string
+	// IndexParts has the beginnings of further keys of that index, which are too common to show that there is one.
+	IndexParts []string
 	// HasAppPrefix means that Prefix begins all keys of the application, including its job queues.
 	HasAppPrefix bool
 

@@ -33,17 +33,32 @@ func (n Namespaces) Add(key string) {
 	}
 }
 
-// Match returns the -match for the sessions that a rule's pattern describes. That is their namespace if they have an index, and otherwise
-// their prefix. Where the prefix does not tell sessions from other keys, the length of their ids does.
-func (n Namespaces) Match(pattern string) string {
+// Matches returns each -match for the sessions that a rule's pattern describes, beginning with the widest. That is their namespace if they
+// have an index. Otherwise it is their prefix, unless all keys may have that, and then their prefix with the length of their ids.
+func (n Namespaces) Matches(pattern string) []string {
 	prefix, suffix := aroundID(pattern)
 	if namespace, ok := n.of(prefix); ok {
-		return namespace + "*"
+		return []string{namespace + "*"}
 	}
+	withLength := countedPart.ReplaceAllStringFunc(pattern, spelledOut)
 	if !countedPart.MatchString(pattern) || isCommonPrefix(prefix) {
-		return countedPart.ReplaceAllStringFunc(pattern, spelledOut)
+		return []string{withLength}
 	}
-	return prefix + "*" + suffix
+	return []string{prefix + "*" + suffix, withLength}
+}
+
+// IsIndex reports whether a key is a part of the index of some sessions.
+func (n Namespaces) IsIndex(key string) bool {
+	for i := range All {
+		library := &All[i]
+		for _, beginning := range slices.Concat(library.Indexes, library.IndexParts) {
+			namespace, _, hasBeginning := strings.Cut(key, beginning)
+			if _, isIndexed := n[namespace+library.SessionLabel]; hasBeginning && isIndexed {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // aroundID returns the parts of a rule's pattern before and after the id.

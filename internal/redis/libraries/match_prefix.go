@@ -14,7 +14,9 @@ var (
 	errHiddenPrefix    = errors.New("the prefix of the keys has a part that may be a secret, or that cannot be printed safely")
 
 	// prefixMark matches what may stand between the words of a prefix that is printed.
-	prefixMark  = regexp.MustCompile(`%[0-9A-F]{2}|[:{}()\[\]\\*?!#|~+=]`)
+	prefixMark = regexp.MustCompile(`%[0-9A-F]{2}|[:{}()\[\]\\*?!#|~+=]`)
+	// separators matches the part of a pattern that stands for the characters between a prefix and the id.
+	separators  = regexp.MustCompile(`^\[([-_:.]+)\]\{1\+\}`)
 	globEscaper = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`, `]`, `\]`)
 )
 
@@ -22,6 +24,7 @@ var (
 type ActualPrefix struct {
 	glob      *wildcard.Pattern // glob matches the prefix and any text after it. It is nil if the prefix has no wildcard.
 	rest      string            // rest is the part of the pattern that stays as it is.
+	ending    string            // ending has the separators that still belong to the prefix.
 	text      string
 	isSeveral bool
 }
@@ -33,7 +36,11 @@ func NewActualPrefix(pattern string) *ActualPrefix {
 	if err != nil || !strings.ContainsAny(prefix, "*?[") {
 		return &ActualPrefix{rest: pattern}
 	}
-	return &ActualPrefix{glob: glob, rest: pattern[len(prefix):]}
+	p := &ActualPrefix{glob: glob, rest: pattern[len(prefix):]}
+	if groups := separators.FindStringSubmatch(p.rest); groups != nil {
+		p.ending, p.rest = groups[1], p.rest[len(groups[0]):]
+	}
+	return p
 }
 
 // Add takes a key that matches the pattern.
@@ -41,7 +48,8 @@ func (p *ActualPrefix) Add(key string) {
 	switch {
 	case p.glob == nil:
 	case p.text == "":
-		p.text = key[:sort.Search(len(key), func(end int) bool { return p.glob.Matches(key[:end]) })]
+		rest := key[sort.Search(len(key), func(end int) bool { return p.glob.Matches(key[:end]) }):]
+		p.text = strings.TrimSuffix(key, strings.TrimLeft(rest, p.ending))
 	case !strings.HasPrefix(key, p.text):
 		p.isSeveral = true
 	}

@@ -7,8 +7,8 @@ var javaLibraries = []Library{{
 	Name: "spring-session", Title: "Spring Session",
 	Prefix: "spring:session:sessions:", PrefixSetting: "the Redis namespace, followed by `:sessions:`",
 	Sessions: []string{uuid}, SessionLabel: "sessions:",
-	Indexes: []string{"index:org.springframework.session.", "sessions:expires:"},
-	IDs:     NeverReused, Cookie: Base64Cookie,
+	Indexes: []string{"index:org.springframework.session.", "sessions:expires:"}, IndexParts: []string{"expirations:", "sessions:"},
+	IDs: NeverReused, Cookie: Base64Cookie,
 	Merging: Merging{Obstacle: "it already writes only the attributes that a request has changed"},
 }, {
 	// SessionHandlerImpl makes a new id after a miss. RedisSessionStoreImpl.put reads the key to compare versions, and writes the session

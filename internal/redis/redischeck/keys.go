@@ -130,13 +130,15 @@ func (c *checker) checkBatch(ctx context.Context, database int, names []Reply) e
 		case k.kind == "none": // It has ended since SCAN.
 		case !c.target.HasType(k.kind):
 			c.note(k, Problem, "type", "sessnode has no keys of type "+k.kind+": keep them on Redis")
+			c.sessions.remember(examined{key: k, staysAs: "keys of the type " + k.kind + ", which must stay on Redis"})
 		case queueOf(k) != "":
 			c.note(k, Problem, "queue", "sessnode is no job queue: keep the queue on Redis")
+			c.sessions.remember(examined{key: k, staysAs: "a job queue, which must stay on Redis"})
 		default:
 			c.checkTTL(k)
 			c.checkName(k)
 			c.checkCost(k, usage)
-			c.countSession(k)
+			c.sessions.remember(c.countSession(k))
 			if err = c.checkSize(ctx, k, usage); err == nil {
 				err = c.checkMerge(ctx, k)
 			}

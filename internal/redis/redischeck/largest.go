@@ -23,7 +23,7 @@ type prefixGroup struct {
 }
 
 // add counts a key, which the survey has put into a group, or nil. Keys whose prefix finds no room count as having none.
-func (all prefixGroups) add(k key, shape *libraries.Group) {
+func (all prefixGroups) add(k key, shape *libraries.Group) *prefixGroup {
 	prefix, _ := libraries.Split(k.name)
 	if shape != nil {
 		prefix = shape.Prefix
@@ -41,6 +41,7 @@ func (all prefixGroups) add(k key, shape *libraries.Group) {
 	if shape != nil && (g.shape == nil || shape.Keys > g.shape.Keys) {
 		g.shape = shape
 	}
+	return g
 }
 
 // describeLargest returns the largest group of keys, or nil if the report has that already.
@@ -63,7 +64,7 @@ func (c *checker) describeLargest() *Sessions {
 		return new(c.describeUnprotected(g.shape))
 	}
 	s := &Sessions{Pattern: g.prefix + "*", Databases: g.databases, Keys: g.keys, Candidates: []Candidate{}}
-	s.Match, s.MatchObstacle = c.sessions.matchFor(g.actual)
+	c.sessions.setMatch(s, g.actual, func(k *examined) bool { return k.prefixGroup == g })
 	s.proposeSafeRule(s.Pattern)
 	s.Unlisted.Protection += " Narrow the pattern if it also matches other keys."
 	return s

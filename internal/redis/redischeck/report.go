@@ -62,10 +62,12 @@ type Sessions struct {
 	Match   string `json:"match"` // Match is the -match with which an import or export moves the keys, and their library's indexes.
 	// MatchObstacle says why Match is empty.
 	MatchObstacle string `json:"match_obstacle,omitempty"`
-	Databases     []int  `json:"databases"`
-	Keys          int    `json:"keys"`
-	Library       string `json:"probably_used_by,omitempty"`
-	Rule          string `json:"rule"`
+	// SharedWith says what else every -match for the keys would cover, if that is the obstacle.
+	SharedWith string `json:"shared_with,omitempty"`
+	Databases  []int  `json:"databases"`
+	Keys       int    `json:"keys"`
+	Library    string `json:"probably_used_by,omitempty"`
+	Rule       string `json:"rule"`
 	// InEffect means that Rule is a default or was given, and need not be added.
 	InEffect bool `json:"rule_in_effect"`
 	// RuleSource says where Rule comes from, if it is in effect.

@@ -38,6 +38,7 @@ type sessions struct {
 	unruled      prefixGroups
 	sites        sites
 	namespaces   libraries.Namespaces
+	examined     []examined // Options.KeysMax bounds it.
 }
 
 func newSessions(named []libraries.Use) sessions {
@@ -49,41 +50,36 @@ func newSessions(named []libraries.Use) sessions {
 }
 
 // countSession counts a key if it may be a session.
-func (c *checker) countSession(k key) {
+func (c *checker) countSession(k key) examined {
+	seen := examined{key: k}
 	c.sessions.namespaces.Add(k.name)
 	if k.kind != "string" && k.kind != "hash" {
-		return
+		return seen
 	}
 	var g *libraries.Group
 	rule := c.target.Rule(k.name)
 	switch {
 	case rule == Rule{}:
 		g = c.sessions.unprotected.Add(k.name, time.Duration(max(k.ttlMillis, 0))*time.Millisecond)
-		c.sessions.unruled.add(k, g)
+		seen.prefixGroup = c.sessions.unruled.add(k, g)
 	case protectionOfKind[rule.Kind] != "":
 		g = cmp.Or(c.sessions.protected[rule], new(libraries.Group))
 		c.sessions.protected[rule] = g
 		g.Add(k.name)
+		seen.isProtected = true
 		prefix, pattern := c.target.Prefix(k.name)
 		c.sessions.sites.add(k.database, prefix, pattern)
 	}
+	seen.group = g
 	if g == nil {
-		return
+		return seen
 	}
 	c.sessions.databases[g] = withDatabase(c.sessions.databases[g], k.database)
 	if c.sessions.prefixes[g] == nil {
 		c.sessions.prefixes[g] = libraries.NewActualPrefix(cmp.Or(rule.Pattern, g.Pattern()))
 	}
 	c.sessions.prefixes[g].Add(k.name)
-}
-
-// matchFor returns the -match for some keys, or else the reason why there is none.
-func (s *sessions) matchFor(prefix *libraries.ActualPrefix) (match, obstacle string) {
-	pattern, err := prefix.Pattern()
-	if err != nil {
-		return "", err.Error()
-	}
-	return s.namespaces.Match(pattern), ""
+	return seen
 }
 
 func (c *checker) reportSessions() {
@@ -119,7 +115,7 @@ func (c *checker) describeProtected(rule Rule, g *libraries.Group) Sessions {
 		s = c.describe(g, []libraries.Use{rule.Use})
 	}
 	s.Pattern, s.Rule, s.InEffect = rule.Pattern, rule.Kind+"="+rule.Pattern, true
-	s.Match, s.MatchObstacle = c.sessions.matchFor(c.sessions.prefixes[g])
+	c.sessions.setMatch(&s, c.sessions.prefixes[g], func(k *examined) bool { return k.group == g })
 	s.RuleSource, s.Protection = rule.Source, protectionOfKind[rule.Kind]
 	s.MergeSampled, s.Mergeable = c.sessions.mergeSamples[rule].read, c.sessions.mergeSamples[rule].mergeable
 	return s
@@ -129,7 +125,7 @@ func (c *checker) describeUnprotected(g *libraries.Group) Sessions {
 	candidates := g.Candidates()
 	s := c.describe(g, candidates)
 	s.Pattern = g.Prefix + "*" + g.Suffix
-	s.Match, s.MatchObstacle = c.sessions.matchFor(c.sessions.prefixes[g])
+	c.sessions.setMatch(&s, c.sessions.prefixes[g], func(k *examined) bool { return k.group == g })
 	s.proposeSafeRule(g.Pattern())
 	if len(candidates) > 0 && !slices.ContainsFunc(candidates, func(u libraries.Use) bool { return u.IDs != candidates[0].IDs }) {
 		// A program may apply Rule without asking anybody, so it gets no kind that a wrong guess would turn against logins.
