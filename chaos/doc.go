@@ -13,6 +13,6 @@
 // node starts only when every slot has all its copies. When Run or Keep returns, all its processes and goroutines have ended, except after
 // ErrHung.
 //
-// The package owns the processes, the lab, the nodes' directory and the load's goroutines. It does not define violations or know how the
-// store works: it asks nodes only for their status and conflicts, as an operator can.
+// The package owns the processes, the lab and the nodes' directory. It leaves the clients to package chaos/internal/workload, and does not
+// define violations or know how the store works: it asks nodes only for their status and conflicts, as an operator can.
 package chaos
