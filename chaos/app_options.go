@@ -20,7 +20,7 @@ type App struct {
 	Logout            string // Without Logout, no logout is checked.
 
 	Visitors     int           // Visitors is required.
-	Timeout      time.Duration // Timeout limits each command but Start, and is required.
+	Timeout      time.Duration // Timeout limits each command but Start. By default it is 30 s longer than the longest fault.
 	StartTimeout time.Duration // StartTimeout limits the wait for the application's first answer, and is required.
 
 	Flags []string // Flags are the nodes' settings, as in KeepOptions. Options.Lease and Options.Guard must agree with them.
@@ -37,8 +37,10 @@ func (o Options) validateApp() error {
 		return fmt.Errorf("%w: give the commands -start, -login and -who: see 'sessnode chaos app -h'", ErrOptions)
 	case a.Visitors < visitors.CountMin || a.Visitors > visitors.CountMax:
 		return fmt.Errorf("%w: %d visitors: choose %d to %d", ErrOptions, a.Visitors, visitors.CountMin, visitors.CountMax)
-	case a.Timeout <= 0 || a.StartTimeout <= 0 || max(a.Timeout, a.StartTimeout) > appTimeoutMax:
-		return fmt.Errorf("%w: -timeout and -start-timeout must be more than 0 and at most %v", ErrOptions, appTimeoutMax)
+	case a.StartTimeout <= 0 || a.StartTimeout > appTimeoutMax:
+		return fmt.Errorf("%w: -start-timeout must be more than 0 and at most %v", ErrOptions, appTimeoutMax)
+	case a.Timeout < 0 || a.Timeout > o.Schedule.longestFault()+appTimeoutMax:
+		return fmt.Errorf("%w: -timeout must not be negative, nor more than %v longer than the longest fault", ErrOptions, appTimeoutMax)
 	case o.Redis:
 		return fmt.Errorf("%w: choose either an application or the Redis workloads", ErrOptions)
 	case len(o.Schedule) == 0:
@@ -54,7 +56,7 @@ func (o Options) validateApp() error {
 // appTimeoutMax keeps the waits for an application well within the limit of a run.
 const appTimeoutMax = 5 * time.Minute
 
-// withAppDefaults fills in the default schedule of an application, and lets the load last as long as the schedule.
+// withAppDefaults fills in the default schedule of an application, and lets the load and the commands last as long as the schedule needs.
 func (o Options) withAppDefaults() Options {
 	if o.Schedule == nil {
 		o.Schedule = appSchedule(min(max(o.Nodes, nodesMin), nodesMax), o.Lease)
@@ -67,7 +69,17 @@ func (o Options) withAppDefaults() Options {
 		end = max(end, step.At+step.For)
 	}
 	o.Length = cmp.Or(o.Length, end+lastFault)
+	app := *o.App
+	app.Timeout = cmp.Or(app.Timeout, o.Schedule.longestFault()+appPatience)
+	o.App = &app
 	return o
+}
+
+func (s Schedule) longestFault() (longest time.Duration) {
+	for _, step := range s {
+		longest = max(longest, step.For)
+	}
+	return longest
 }
 
 // appSchedule returns faults in which a cluster with a backup loses no session. They last longer with a longer lease, or none would cause

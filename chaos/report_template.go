@@ -13,6 +13,7 @@ code, pre { font: 12px/1.4 ui-monospace, monospace } details { margin: .4em 0 } 
 </style>
 <h1>sessnode chaos</h1>
 <p><strong>{{.Summary}}</strong></p>
+{{range .Causes}}<p>{{.}}</p>{{end}}
 <p class="note">{{.Run.Version}}, {{.Run.Nodes}} nodes{{if .Network}} on the network “{{.Network}}”{{end}}, begun {{.Run.Began.Format "2006-01-02 15:04:05 MST"}};
 {{.Operations}} operations in {{seconds .Run.Length}}.</p>
 {{with discarded .Result}}<p><a href="#discarded">{{.}}</a></p>{{end}}
@@ -45,9 +46,12 @@ code, pre { font: 12px/1.4 ui-monospace, monospace } details { margin: .4em 0 } 
 <p class="note">A case is exempt if a fault would have excused a wrong result. The higher that share, the less the check has proved.</p>{{end}}
 {{range .Verdicts}}{{if or .Violations .Open}}<h3>{{.Guarantee}} {{.Check}}: {{.Result}}</h3>
 {{range .Violations}}<details open><summary class="violated">{{.Text}}</summary>
-<table><tr><th>#<th>Client<th>What<th>Attribute<th>Input<th>Outcome<th>Output<th>Timestamp<th>Copies<th>From<th>Until</tr>
+{{if $.Run.App}}<table><tr><th>#<th>Visitor<th>Login<th>Answer of -who<th>From<th>Until</tr>
+{{range .Operations}}<tr><td>{{.ID}}<td>{{.Client}}<td>{{.Attr}}<td>{{or .Output .Error}}<td>{{seconds .Invoked}}<td>{{seconds .Returned}}</tr>
+{{end}}</table>
+{{else}}<table><tr><th>#<th>Client<th>What<th>Attribute<th>Input<th>Outcome<th>Output<th>Timestamp<th>Copies<th>From<th>Until</tr>
 {{range .Operations}}<tr><td>{{.ID}}<td>{{.Client}}<td>{{.Kind}}<td>{{.Attr}}<td>{{.Input}}<td>{{.Outcome}} {{.Gone}} {{.Error}}<td>{{.Output}}<td><code>{{.Stamp}}{{.Granted}}</code><td>{{.Copies}}<td>{{seconds .Invoked}}<td>{{seconds .Returned}}</tr>
-{{end}}</table></details>{{end}}
+{{end}}</table>{{end}}</details>{{end}}
 {{range .Open}}<p class="undecided">{{.}}</p>{{end}}{{end}}{{end}}
 
 <h2>Faults</h2>

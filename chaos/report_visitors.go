@@ -60,3 +60,18 @@ func (r *Result) failuresText() string {
 	}
 	return ""
 }
+
+// unconfirmedChanges has a caveat about the logins, and one about the logouts, whose commands succeeded without effect.
+func (r *Result) unconfirmedChanges() (caveats []string) {
+	if !r.Run.App || r.history == nil {
+		return nil
+	}
+	for _, kind := range []history.Kind{history.Create, history.Destroy} {
+		found := operationsOf(r.history, func(o *history.Operation) bool { return o.Kind == kind && o.Outcome == history.Failed })
+		if len(found) > 0 {
+			caveats = append(caveats, fmt.Sprintf("commands that succeeded without effect count as failed requests; there were %d like this one at %.1f s: %s",
+				len(found), found[0].Returned.Seconds(), found[0].Error))
+		}
+	}
+	return caveats
+}

@@ -43,6 +43,8 @@ type Result struct {
 	Discarded []history.Conflict `json:"discarded,omitempty"`
 	// Unlisted has the reasons why Discarded may be incomplete.
 	Unlisted []string `json:"unlisted,omitempty"`
+	// Causes says in sentences why the visitors of an application were logged out.
+	Causes []string `json:"causes,omitempty"`
 
 	history *history.History
 }
@@ -74,7 +76,11 @@ func JudgeHistory(h *history.History, l check.Limits) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Result{Run: h.Run, Verdicts: j.All(), Availability: j.Availability(), Discarded: h.Conflicts, Unlisted: unlistedOf(h), history: h}, nil
+	r := &Result{Run: h.Run, Verdicts: j.All(), Availability: j.Availability(), Discarded: h.Conflicts, Unlisted: unlistedOf(h), history: h}
+	if h.Run.App {
+		r.judgeApp()
+	}
+	return r, nil
 }
 
 // Save writes history, verdicts, schedule and report into a directory.

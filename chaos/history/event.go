@@ -34,7 +34,12 @@ type Run struct {
 
 	// App means that visitors used an application. The Session of an operation is then a visitor's name, and Attr names one login of
 	// that visitor. Create is a login, and Destroy a logout. Read asks who is logged in, and has the answer in Output.
+	// A login or logout has the outcome Failed if its command succeeded, but the question who is logged in did not confirm it.
 	App bool `json:"app,omitempty"`
+	// EmptiedSlots and OutdatedSlots count how often a node opened a slot empty, or from a copy that may lack acknowledged commits.
+	// They are counted only if App is set.
+	EmptiedSlots  int `json:"emptied_slots,omitempty"`
+	OutdatedSlots int `json:"outdated_slots,omitempty"`
 
 	// Lease is the lease of the nodes. It is zero in older histories, whose nodes had the default lease.
 	Lease time.Duration `json:"lease,omitempty"`
@@ -46,8 +51,9 @@ type Run struct {
 
 // The workloads of a run with Run.App.
 const (
-	Visits     = "visits"
-	LastVisits = "last visits" // Such a request ends a visitor's checks after the last fault.
+	Visits         = "visits"
+	LastVisits     = "last visits"     // Such a request ends a visitor's checks after the last fault.
+	EarlierCookies = "earlier cookies" // Such a request follows the last fault, and sends the last cookies that worked for a lost login.
 )
 
 // The kinds of faults that checkers distinguish. Other texts are allowed.

@@ -95,6 +95,7 @@ type Answer struct {
 	Stamp   string            `json:"stamp,omitempty"`  // the commit's HLC timestamp, in the form that conflicts use
 	Copies  int               `json:"copies,omitempty"` // nodes that held the commit when it was acknowledged
 	Node    string            `json:"node,omitempty"`   // the node that answered; empty if unknown
+	Killed  bool              `json:"killed,omitempty"` // Killed means that a visitor's command was killed at its time limit.
 }
 
 // Operation is one call and its answer. Times count from the beginning of the run, on a monotonic clock.

@@ -32,15 +32,17 @@ const (
 
 var flagOf = map[history.Kind]string{logIn: "-login", askWho: "-who", logOut: "-logout"}
 
-// Config describes the visitors. Only Logout is optional.
+// Config describes the visitors. Only Logout and SaveLimit are optional.
 type Config struct {
 	Login, Who, Logout string // These are lines for a shell.
 
 	Env     []string      // Env is the environment of the commands, without VISITOR and JAR.
 	Dir     string        // Dir holds the cookie files.
 	Count   int           // Count is the number of visitors.
-	Rate    float64       // Rate is the most commands that all visitors together start in a second.
+	Rate    float64       // Rate is the most turns that all visitors together take in a second.
 	Timeout time.Duration // Timeout limits each command.
+
+	SaveLimit time.Duration // SaveLimit is how long after its response a login or logout may take effect.
 }
 
 // Recorder is the part of a history.Recorder that visitors need.

@@ -5,6 +5,7 @@ package visitors
 import (
 	"cmp"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,12 +17,14 @@ import (
 	"github.com/sessnode/sessnode/chaos/internal/shell"
 )
 
-// The application of these tests has a file for each session, and answers while their directory exists.
+// The application of these tests has a file for each session, and answers while their directory exists. It deletes a cookie that it does not
+// know. The files refuses, owner and crashes make its forms refuse, its logins name somebody else, and its page fail.
 const (
 	request    = `cd "$STORE" || exit; read id <"$JAR"; `
-	loginLine  = request + `echo $VISITOR >$$.live; echo $$ >"$JAR"`
-	whoLine    = request + `echo "Hello, $(cat $id.live || echo stranger)!"`
-	logoutLine = request + `mv $id.live $id.ended; rm "$JAR"`
+	form       = request + `test -e refuses && echo Try again && exit; `
+	loginLine  = form + `{ cat owner || echo $VISITOR; } >$$.live; echo $$ >"$JAR"`
+	whoLine    = request + `test -e $id.live -a ! -e crashes || : >"$JAR"; test ! -e crashes && echo "Hello, $(cat $id.live || echo stranger)!"`
+	logoutLine = form + `mv $id.live $id.ended; rm "$JAR"`
 )
 
 // rehearse runs the steps before the first fault, with working commands where conf has none.
@@ -31,6 +34,7 @@ func rehearse(t *testing.T, conf Config) (*Crowd, error) {
 	c := New(Config{
 		Login: cmp.Or(conf.Login, loginLine), Who: cmp.Or(conf.Who, whoLine), Logout: cmp.Or(conf.Logout, logoutLine),
 		Env: append(os.Environ(), "STORE="+dir+"/store"), Dir: dir, Count: 3, Timeout: cmp.Or(conf.Timeout, time.Minute),
+		SaveLimit: conf.SaveLimit,
 	})
 	if err := c.CheckErrors(t.Context()); err != nil {
 		return nil, err
@@ -51,18 +55,33 @@ func mustRun(t *testing.T, c *Crowd, line string) {
 
 func TestCommandsThatCheckNothingAreRefused(t *testing.T) {
 	for want, conf := range map[string]Config{
-		"-who succeeds before the application has started":   {Who: "(" + whoLine + ") | cat"},
-		"-login succeeds before the application has started": {Login: "true"},
-		"-who prints visitor001 without a login":             {Who: request + "echo $VISITOR"},
-		"-who fails without a login":                         {Who: request + "cat $id.live"},
-		"-who hangs: it did not end within 10ms":             {Who: "sleep 60", Timeout: 10 * time.Millisecond},
-		`-who prints "ok"`:                                   {Who: request + "echo ok"},
-		"-login fails for visitor002":                        {Login: loginLine + "; test $VISITOR != visitor002"},
-		"still work after -logout":                           {Logout: request + `rm "$JAR"`},
+		"-who succeeds before the application has started":              {Who: "(" + whoLine + ") | cat"},
+		"-login succeeds before the application has started":            {Login: "true"},
+		"-who prints visitor001 without a login":                        {Who: request + "echo $VISITOR"},
+		"-who fails without a login":                                    {Who: request + "cat $id.live"},
+		"-who hangs: it did not end within 10ms":                        {Who: "sleep 60", Timeout: 10 * time.Millisecond},
+		`-who prints "ok"`:                                              {Who: request + "echo ok"},
+		"-login fails for visitor002":                                   {Login: loginLine + "; test $VISITOR != visitor002"},
+		"the old cookies still work":                                    {Logout: request + `rm "$JAR"`},
+		`-who does not confirm it, and -login printed "Wrong password"`: {Login: request + "echo Wrong password"},
+		`-who does not confirm it, and -logout printed "Bad token"`:     {Logout: request + "echo Bad token"},
+		`; -login printed "Wrong password"`:                             {Login: request + "echo Wrong password", Who: request + "cat $id.live"},
 	} {
 		if _, err := rehearse(t, conf); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
+	}
+}
+
+// The session appears only with the second request after the login.
+func TestALoginMayBeSavedAfterItsResponse(t *testing.T) {
+	_, err := rehearse(t, Config{
+		Login:     strings.Replace(loginLine, ".live", ".unsaved", 1),
+		Who:       whoLine + "; mv $id.unsaved $id.live; :",
+		SaveLimit: time.Minute,
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }
 
@@ -79,7 +98,7 @@ func TestWhatVisitorsNotice(t *testing.T) {
 		{"errors", `mv "$STORE" "$STORE.away"`, `mv "$STORE.away" "$STORE"`, check.Visitors{Failed: 6}, "ok ok ok"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			judge := play(t, test.repair, fault{test.fault, 2})
+			judge, _ := play(t, test.repair, fault{test.fault, 2})
 			faults := judge.Availability().Faults
 			if got := *faults[0].Visitors; got != (check.Visitors{Requests: got.Requests}) {
 				t.Errorf("the earlier fault is blamed for %+v", got)
@@ -103,15 +122,68 @@ func TestWhatVisitorsNotice(t *testing.T) {
 	}
 }
 
+// In these turns, the brief visitor tries to log out, and then to log in.
+func TestFormsThatRefuseLogNobodyOut(t *testing.T) {
+	judge, h := play(t, `rm "$STORE/refuses"`, fault{`touch "$STORE/refuses"`, briefTurns + 3})
+	for _, v := range judge.All() {
+		if v.Result != check.OK {
+			t.Errorf("got %v", &v)
+		}
+	}
+	for _, kind := range []history.Kind{logIn, logOut} {
+		isReported := slices.ContainsFunc(h.Operations, func(o history.Operation) bool {
+			return o.Kind == kind && o.Outcome == history.Failed && strings.Contains(o.Error, `printed "Try again"`)
+		})
+		if !isReported {
+			t.Errorf("the history has no refusal of %s", flagOf[kind])
+		}
+	}
+}
+
+func TestAConfirmationThatNamesSomebodyElseIsAViolation(t *testing.T) {
+	judge, _ := play(t, `rm "$STORE/owner"`, fault{`rm "$STORE"/*; echo visitor009 >"$STORE/owner"`, 2})
+	if got := judge.All()[1]; got.Result != check.Violated {
+		t.Errorf("got %v", &got)
+	}
+}
+
+func TestEarlierCookiesAreTriedAgain(t *testing.T) {
+	for _, test := range []struct {
+		name, repair string
+		faults       []fault
+		wantsKept    bool
+	}{
+		{"lost sessions", ":", []fault{{`rm "$STORE"/*`, 2}}, false},
+		{"errors as logouts", `mv "$STORE.away"/* "$STORE"`, []fault{{`mkdir "$STORE.away"; mv "$STORE"/* "$STORE.away"`, 2}}, true},
+		{"an error page that deletes the cookie", ":", []fault{{`touch "$STORE/crashes"`, 2}, {`rm "$STORE/crashes"`, 2}}, true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			_, h := play(t, test.repair, test.faults...)
+			got := map[string]bool{}
+			for _, o := range h.Operations {
+				if o.Workload == history.EarlierCookies {
+					got[o.Session] = o.Output == o.Session
+				}
+			}
+			want := map[string]bool{"visitor001": test.wantsKept, "visitor002": test.wantsKept, "visitor003": test.wantsKept}
+			if diff := gocmp.Diff(want, got); diff != "" {
+				t.Error(diff)
+			}
+		})
+	}
+}
+
 func TestAnApplicationThatNeverRecoversDoesNotPass(t *testing.T) {
-	if got := play(t, ":", fault{`rm -r "$STORE"`, 2}).All()[0]; got.Result != check.Undecided {
+	judge, _ := play(t, ":", fault{`rm -r "$STORE"`, 2})
+	if got := judge.All()[0]; got.Result != check.Undecided {
 		t.Errorf("got %v", &got)
 	}
 }
 
 // Nobody comes by between the fault that loses the sessions and a harmless one.
 func TestLogoutsThatAreNoticedLateHaveNoSureCause(t *testing.T) {
-	faults := play(t, ":", fault{`rm "$STORE"/*`, 0}, fault{":", 2}).Availability().Faults
+	judge, _ := play(t, ":", fault{`rm "$STORE"/*`, 0}, fault{":", 2})
+	faults := judge.Availability().Faults
 	if got := *faults[2].Visitors; got.LoggedOut != 3 || got.MayBeEarlier != 3 {
 		t.Errorf("got %+v, want three logouts that an earlier fault may have caused", got)
 	}
@@ -124,7 +196,7 @@ type fault struct {
 }
 
 // play records a harmless fault, in which one visitor logs out and in again, and then the given ones.
-func play(t *testing.T, repair string, faults ...fault) *check.Judge {
+func play(t *testing.T, repair string, faults ...fault) (*check.Judge, *history.History) {
 	t.Helper()
 	c, err := rehearse(t, Config{})
 	if err != nil {
@@ -149,5 +221,5 @@ func play(t *testing.T, repair string, faults ...fault) *check.Judge {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return judge
+	return judge, r.History()
 }

@@ -39,12 +39,13 @@ func (c *Crowd) AwaitApplication(ctx context.Context, limit time.Duration) error
 		if whoErr == nil {
 			return nil
 		}
-		loginErr := v.mustLogIn(ctx)
+		_, _, loginErr := v.run(ctx, logIn, login{})
 		if loginErr == nil {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("it has not answered within %v: let it listen on $PORT, or raise -start-timeout; -who fails: %w; %w", limit, whoErr, loginErr)
+			return fmt.Errorf("it has not answered within %v: let it listen on $PORT, or raise -start-timeout; -who fails: %w; -login fails: %w",
+				limit, whoErr, loginErr)
 		}
 	}
 	return context.Cause(ctx)
@@ -80,10 +81,11 @@ func (c *Crowd) CheckAnswers(ctx context.Context) error {
 }
 
 func (v *visitor) mustLogIn(ctx context.Context) error {
-	if v.current != nil {
-		return nil
+	who, after, err := v.change(ctx, logIn, login{})
+	if errors.Is(err, errUnconfirmed) {
+		return fmt.Errorf("-login succeeds for %s, but %w; -who prints %s: check the account and the form's fields, "+
+			"save the cookies in $JAR, and let -who print that visitor's name and no other", v.name, err, shell.Excerpt(who))
 	}
-	_, after, err := v.run(ctx, logIn, login{})
 	if err != nil {
 		return fmt.Errorf("-login fails for %s: %w", v.name, err)
 	}
@@ -97,25 +99,21 @@ func (v *visitor) mustBeKnown(ctx context.Context) error {
 		return fmt.Errorf("-who fails for %s: %w", v.name, err)
 	}
 	if namesIn(output) != v.name {
-		return fmt.Errorf("after the login of %s, -who prints %s: it must print that visitor's name and no other, "+
-			"and -login must save its cookies in $JAR", v.name, shell.Excerpt(output))
+		return fmt.Errorf("once all visitors have logged in, -who prints %s for %s: it must print whom the application finds for the cookies in $JAR",
+			shell.Excerpt(output), v.name)
 	}
 	v.current = &after
 	return nil
 }
 
 func (v *visitor) mustLogOut(ctx context.Context) error {
-	before := *v.current
-	v.current = nil
-	if _, _, err := v.run(ctx, logOut, before); err != nil {
-		return fmt.Errorf("-logout fails: %w", err)
+	_, _, err := v.change(ctx, logOut, *v.current)
+	if errors.Is(err, errUnconfirmed) {
+		return fmt.Errorf("-logout succeeds for %s, but %w; the old cookies still work, even without a fault: check the form's fields, "+
+			"and end the session on the server", v.name, err)
 	}
-	output, _, err := v.run(ctx, askWho, before)
 	if err != nil {
-		return fmt.Errorf("-who fails after a logout, which would count as an error: %w", err)
-	}
-	if namesIn(output) != "" {
-		return fmt.Errorf("the old cookies of %s still work after -logout, even without a fault: the logout must end the session on the server", v.name)
+		return fmt.Errorf("-logout fails for %s: %w", v.name, err)
 	}
 	return nil
 }

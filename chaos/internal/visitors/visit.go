@@ -2,7 +2,7 @@ package visitors
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"slices"
 	"strconv"
 	"sync"
@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	briefTurns = 6  // A brief visitor logs out with the sixth command after a login.
+	briefTurns = 6  // A brief visitor logs out in the sixth turn after a login.
 	endedMax   = 20 // endedMax limits the logouts of one visitor that are checked again.
+	lostMax    = 20 // lostMax limits the lost logins of one visitor whose earlier cookies are tried.
 )
 
 // Visit lets the visitors use the application until ctx is done. Commands that are running then may finish.
@@ -38,36 +39,6 @@ func (c *Crowd) Visit(ctx context.Context, r Recorder) {
 	all.Wait()
 }
 
-// Finish checks every login and logout once more. It gives up when one request has kept failing for the time of patience.
-func (c *Crowd) Finish(ctx context.Context, r Recorder, patience time.Duration) error {
-	return c.each(ctx, func(v *visitor, ctx context.Context) error {
-		usual, last := visit{v, r, history.Visits}, visit{v, r, history.LastVisits}
-		steps := slices.Repeat([]func(context.Context) error{usual.checkLogout}, len(v.ended))
-		if v.current == nil {
-			steps = append(steps, usual.logIn)
-		}
-		for _, step := range append(steps, last.checkLogin) {
-			if err := insist(ctx, patience, step); err != nil {
-				return fmt.Errorf("the application does not answer %s after the faults: %w", v.name, err)
-			}
-		}
-		return nil
-	})
-}
-
-// insist repeats a step until it succeeds. It lets a running step finish, which would otherwise count as a failed request.
-func insist(ctx context.Context, patience time.Duration, step func(context.Context) error) error {
-	deadline := time.Now().Add(patience)
-	for ctx.Err() == nil {
-		err := step(context.WithoutCancel(ctx))
-		if err == nil || time.Now().After(deadline) {
-			return err
-		}
-		sleep.For(ctx, retryPause)
-	}
-	return context.Cause(ctx)
-}
-
 // visit records the commands of a visitor.
 type visit struct {
 	*visitor
@@ -75,24 +46,24 @@ type visit struct {
 	workload string
 }
 
-// takeTurn runs the visitor's next command.
+// takeTurn takes the visitor's next step.
 func (v visit) takeTurn(ctx context.Context) {
 	v.turns++
-	step := v.checkLogin
+	next := v.checkLogin
 	switch {
 	case v.current == nil:
-		step = v.logIn
+		next = v.logIn
 	case v.isBrief && v.turns >= briefTurns:
-		step = v.leave
+		next = v.leave
 	case len(v.ended) > 0 && v.turns%2 == 0:
-		step = v.checkLogout
+		next = v.checkLogout
 	}
-	_ = step(ctx) // The history has the error.
+	_ = next(ctx) // The history has the error.
 }
 
 func (v visit) logIn(ctx context.Context) error {
 	v.logins++
-	_, after, err := v.record(ctx, logIn, login{number: v.logins})
+	after, err := v.recordChange(ctx, logIn, login{number: v.logins})
 	if err == nil {
 		v.current, v.turns = &after, 0
 	}
@@ -101,12 +72,16 @@ func (v visit) logIn(ctx context.Context) error {
 
 // checkLogin asks who is logged in. A visitor who is not recognized will log in again, so that the next fault has a login to lose.
 func (v visit) checkLogin(ctx context.Context) error {
-	names, after, err := v.record(ctx, askWho, *v.current)
+	names, after, err := v.ask(ctx, *v.current)
 	v.current = &after
-	if err == nil && names != v.name {
-		v.current = nil
+	if err != nil || names == v.name {
+		return err
 	}
-	return err
+	v.current = nil
+	if names == "" && len(v.lost) < lostMax {
+		v.lost = append(v.lost, login{number: after.number, jar: after.workingJar})
+	}
+	return nil
 }
 
 // leave gives up the current login. After a logout, it keeps the cookies from before, as a second tab or a thief would. A logout that has
@@ -117,7 +92,7 @@ func (v visit) leave(ctx context.Context) error {
 	if v.Logout == "" {
 		return nil
 	}
-	_, _, err := v.record(ctx, logOut, *before)
+	_, err := v.recordChange(ctx, logOut, *before)
 	if err == nil {
 		v.ended = slices.Insert(v.ended[:min(len(v.ended), endedMax-1)], 0, before)
 	}
@@ -126,30 +101,62 @@ func (v visit) leave(ctx context.Context) error {
 
 // checkLogout sends the cookies of the next login that has ended.
 func (v visit) checkLogout(ctx context.Context) error {
-	_, _, err := v.record(ctx, askWho, *v.ended[0])
+	_, _, err := v.ask(ctx, *v.ended[0])
 	if err == nil {
 		v.ended = append(v.ended[1:], v.ended[0])
 	}
 	return err
 }
 
-// record runs a command as an operation of the history, and returns the visitors that -who has named.
-func (v visit) record(ctx context.Context, kind history.Kind, l login) (names string, after login, err error) {
-	id, err := v.recorder.Begin(history.Call{Client: v.name, Workload: v.workload, Kind: kind, Session: v.name, Attr: "login-" + strconv.Itoa(l.number)})
+// ask records a run of -who, and returns the visitors that it has named.
+func (v visit) ask(ctx context.Context, l login) (names string, after login, err error) {
+	id, err := v.begin(askWho, l)
 	if err != nil {
 		return "", l, err
 	}
-	output, after, err := v.run(ctx, kind, l)
-	answer := history.Answer{Outcome: history.OK}
-	switch {
-	case err != nil:
-		answer = history.Answer{Outcome: history.Unknown, Error: flagOf[kind] + ": " + err.Error()}
-	case kind == askWho:
+	output, after, err := v.run(ctx, askWho, l)
+	answer := answerOf(askWho, err)
+	if err == nil {
 		answer.Output = namesIn(output)
-		if answer.Output == "" {
-			answer.Error = "-who printed " + shell.Excerpt(output)
-		}
+	}
+	if err == nil && answer.Output == "" {
+		answer.Error = "-who printed " + shell.Excerpt(output)
 	}
 	v.recorder.End(id, answer)
 	return answer.Output, after, err
+}
+
+// recordChange records a login or logout with its confirmation as one operation. A confirmation that names somebody else is a violation,
+// so it is also recorded as an answer of its own.
+func (v visit) recordChange(ctx context.Context, kind history.Kind, l login) (after login, err error) {
+	id, err := v.begin(kind, l)
+	if err != nil {
+		return l, err
+	}
+	who, after, err := v.change(ctx, kind, l)
+	v.recorder.End(id, answerOf(kind, err))
+	if !v.isMistaken(who) {
+		return after, err
+	}
+	id, fullErr := v.begin(askWho, l)
+	if fullErr == nil {
+		v.recorder.End(id, history.Answer{Outcome: history.OK, Output: namesIn(who)})
+	}
+	return after, errors.Join(err, fullErr)
+}
+
+func (v visit) begin(kind history.Kind, l login) (id int, err error) {
+	return v.recorder.Begin(history.Call{Client: v.name, Workload: v.workload, Kind: kind, Session: v.name, Attr: "login-" + strconv.Itoa(l.number)})
+}
+
+// answerOf describes how a command has ended.
+func answerOf(kind history.Kind, err error) history.Answer {
+	if err == nil {
+		return history.Answer{Outcome: history.OK}
+	}
+	answer := history.Answer{Outcome: history.Unknown, Error: flagOf[kind] + ": " + err.Error(), Killed: errors.Is(err, shell.ErrHung)}
+	if errors.Is(err, errUnconfirmed) {
+		answer.Outcome = history.Failed
+	}
+	return answer
 }

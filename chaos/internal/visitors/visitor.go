@@ -31,13 +31,16 @@ type visitor struct {
 	logins  int      // logins counts the attempts to log in.
 	current *login   // current is nil while the visitor is not logged in.
 	ended   []*login // ended has the logins that were logged out, with the next to be checked first.
-	turns   int      // turns counts the commands since the last login.
+	lost    []login  // lost has the logins that the application has forgotten, with the last cookies that worked.
+	turns   int      // turns counts the turns since the last login.
 }
 
 // login is a browser in which a visitor has logged in once.
 type login struct {
 	number int
 	jar    []byte
+	// workingJar has the cookies as the last request that was recognized left them. A later one may have deleted or replaced them in jar.
+	workingJar []byte
 }
 
 // run runs a command with the cookies of a login. It returns the command's output, and the login with the cookies that the command left.
@@ -49,7 +52,12 @@ func (v *visitor) run(ctx context.Context, kind history.Kind, l login) (output s
 	env := slices.Concat(v.Env, []string{"VISITOR=" + v.name, "JAR=" + v.jarFile})
 	output, err = shell.Run(ctx, v.lineOf(kind), env, v.Timeout)
 	jar, jarErr := readJar(v.jarFile)
-	return output, login{l.number, jar}, errors.Join(err, jarErr)
+	l.jar = jar
+	err = errors.Join(err, jarErr)
+	if err == nil && kind == askWho && namesIn(output) == v.name {
+		l.workingJar = jar
+	}
+	return output, l, err
 }
 
 // readJar reads a cookie file, which a logout may have removed.

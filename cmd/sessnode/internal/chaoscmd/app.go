@@ -31,10 +31,12 @@ stranger with the status 401, write:
   -who 'curl -fsS -b "$JAR" $URL/me 2>&1 | grep -e visitor -e "error: 401"'
 
 Every third visitor keeps logging in and out, and tries the cookies from before each logout again. The others stay logged in.
+A login or logout counts only once -who confirms it. After the faults, the earlier cookies of each visitor who was logged out
+are tried again, and the report says whether the cluster had kept the session.
 
 The exit code is 1 if a visitor was logged out or seen as somebody else, a logout was undone, or a gap exceeded -max-gap.
-It is also 1 if a fault was left out, or if the application exited or did not recover. It is 3 if the commands do not work
-even without a fault, or if the logins add no sessions to the lab.
+It is also 1 if a fault was left out, a command was killed at -timeout, or the application exited or did not recover.
+It is 3 if the commands do not work even without a fault, or if the logins add no sessions to the lab.
 
 'sessnode chaos run -h' describes schedules. Here the only client is host, which is the application with its proxy, and
 primary is the node that serves the most sessions.
@@ -59,8 +61,9 @@ func (a *appOptions) define(flags *flag.FlagSet) {
 	flags.StringVar(&a.app.Who, "who", "", "`COMMAND` that prints who is logged in with the cookies in $JAR")
 	flags.StringVar(&a.app.Logout, "logout", "", "`COMMAND` that logs out; without it, logouts are not checked")
 	flags.IntVar(&a.app.Visitors, "visitors", 30, "`number` of visitors")
-	flags.Float64Var(&a.run.options.Rate, "rate", 30, "the most `commands` that all visitors together start in a second")
-	flagvalue.DefineDuration(flags, &a.app.Timeout, "timeout", 15*time.Second, "time after which a visitor's command is killed, and counts as failed")
+	flags.Float64Var(&a.run.options.Rate, "rate", 30, "the most `commands` that all visitors together start in a second, not counting confirmations by -who")
+	flagvalue.DefineDuration(flags, &a.app.Timeout, "timeout", 0,
+		"time after which a visitor's command is killed, which fails the test; 0 for 30s more than the longest fault")
 	flagvalue.DefineDuration(flags, &a.app.StartTimeout, "start-timeout", time.Minute, "how long to wait for the application's first answer")
 	flags.StringVar(&a.run.schedule, "schedule", "", "`FILE` with other faults, one per line")
 	flags.IntVar(&a.lab.Nodes, "nodes", 3, "`number` of nodes")

@@ -61,6 +61,9 @@ func chaosReport(std *display.Streams, r *chaos.Result, asJSON bool, dir string)
 	if r.Logs != "" {
 		fmt.Fprintf(std.Err, "logs of the nodes: %s\n", display.Escape(r.Logs))
 	}
+	if err == nil && r.Run.App && r.Violations() > 0 { // The cause may be in the application, which no guarantee covers.
+		return exit.Explain(exit.ErrViolation, "the test has failed: %s found violations", display.Count(r.Violations(), "check"))
+	}
 	if err == nil && r.Violations() > 0 {
 		return fmt.Errorf("%w: %s found violations", exit.ErrViolation, display.Count(r.Violations(), "check"))
 	}
