@@ -91,7 +91,7 @@ chaos-app-test: build ## sessnode chaos app on the Express and Go examples, and 
 	$(MAKE) examples/redis/express/node_modules
 	$(GO) test ./integration/chaosapp -count 1 -timeout 20m -v -bin $(CURDIR)/bin $(ARGS)
 
-start-pages-test: build java-tools java tomcats ## follow each page in docs/start and the production page in a new project; installs what they need (apt-get, root; npm; pip; Maven); ARGS='-run /laravel'
+start-pages-test: build java-tools java tomcats ## follow the start pages and the production page, and take the sites through an outage; installs what they need (apt-get, root; npm; pip; Maven); ARGS='-run /laravel'
 	.ci/debian-packages $(DEBIAN_NODE) curl:curl unzip:unzip python3-venv php-cli php-redis php-sqlite3 php-laravel-framework \
 		puma ruby-rails ruby-redis ruby-sqlite3 ruby-byebug ruby-listen ruby-devise
 	$(MAKE) examples/redis/express/node_modules

@@ -66,6 +66,9 @@ func manualRow(l *libraries.Library, logouts, merges []string) string {
 	if l.GetEx != "" {
 		note = strings.TrimSpace(note + " `GETEX` needs " + l.GetEx + ".")
 	}
+	if l.ErrorAsLogout != "" {
+		note = strings.TrimSpace(note + " It takes an error for a logout, " + l.ErrorAsLogout + ".")
+	}
 	return tableRow(code(l.Name), cmp.Or(code(l.Prefix), "none"), l.PrefixSetting, code(l.User),
 		summary(l, logouts, sessnodeColumn), summary(l, logouts, ageColumn), summary(l, merges, rulesColumn), note)
 }

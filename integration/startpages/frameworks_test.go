@@ -42,18 +42,20 @@ func checkExpress(p *project) {
 
 func followFlask(p *project) {
 	p.startNode()
-	p.run(p.take(connecting, "sh"))
-	p.write(p.inline("app.py"), p.take(connecting, "python")+p.take(loggingOut, "python")+p.take(listing, "python"))
-	p.serve(p.inline("venv/bin/flask run --port 8080"))
+	p.serve(writeFlask(p))
 	p.checkCurl(p.take(listing, "sh"), "", "", "Laptop* Phone", "Laptop*", "401 Unauthorized")
 	p.checkPromises(siteWithoutForms("bob"))
 }
 
+func writeFlask(p *project) (start string) {
+	p.run(p.take(connecting, "sh"))
+	p.write(p.inline("app.py"), p.take(connecting, "python")+p.take(loggingOut, "python")+p.take(listing, "python"))
+	return p.inline("venv/bin/flask run --port 8080")
+}
+
 func followGo(p *project) {
 	p.startNode()
-	p.run(p.take(connecting, "sh"))
-	p.write(p.inline("main.go"), p.take(connecting, "go")+p.take(loggingOut, "go")+p.take(listing, "go"))
-	p.run(p.inline("go mod tidy"))
+	writeGo(p)
 	p.serve(p.inline("go run ."))
 	p.checkCurl(p.take(listing, "sh"), "", "", "Laptop* Phone", "Laptop*", "Please log in.", "", "Please log in.")
 	s := siteWithoutForms("bob")
@@ -61,19 +63,33 @@ func followGo(p *project) {
 	p.checkPromises(s)
 }
 
-func followDjango(p *project) {
-	const password = "a password"
-	p.startNode()
+func writeGo(p *project) {
+	p.run(p.take(connecting, "sh"))
+	p.write(p.inline("main.go"), p.take(connecting, "go")+p.take(loggingOut, "go")+p.take(listing, "go"))
+	p.run(p.inline("go mod tidy"))
+}
+
+const djangoPassword = "a password"
+
+func writeDjango(p *project, users ...string) (start string) {
 	p.run("python3 -m venv venv")
-	p.env = append(p.env, pathWith(filepath.Join(p.dir, "venv/bin")), "DJANGO_SUPERUSER_PASSWORD="+password)
+	p.env = append(p.env, pathWith(filepath.Join(p.dir, "venv/bin"), *bin), "DJANGO_SUPERUSER_PASSWORD="+djangoPassword)
 	p.run("pip install Django; django-admin startproject shop .")
 
 	p.run(p.inline("pip install django-redis"))
 	p.add("shop/"+p.inline("settings.py"), p.take(connecting, "python"))
+	p.write("shop/"+p.inline("sessions.py"), p.take(connecting, "python"))
 	p.add("shop/"+p.inline("urls.py"), p.take(listing, "python"))
 	p.run(p.inline("python manage.py migrate"))
-	p.run(p.inline("python manage.py createsuperuser") + " --noinput --username ann --email ann@example.org")
-	p.serve(p.inline("python manage.py runserver") + " " + p.webPort)
+	for _, user := range users {
+		p.run(p.inline("python manage.py createsuperuser") + " --noinput --username " + user + " --email " + user + "@example.org")
+	}
+	return p.inline("python manage.py runserver") + " " + p.webPort
+}
+
+func followDjango(p *project) {
+	p.startNode()
+	p.serve(writeDjango(p, "ann"))
 
 	admin := p.inline("/admin/")
 	token := func(d device) url.Values {
@@ -82,7 +98,7 @@ func followDjango(p *project) {
 	}
 	p.checkPromises(site{
 		logIn: func(d device) {
-			d.press(admin+"login/", "Log in", url.Values{"username": {"ann"}, "password": {password}})
+			d.press(admin+"login/", "Log in", url.Values{"username": {"ann"}, "password": {djangoPassword}})
 		},
 		endOne:      func(d device, handle string) { d.post("/devices", token(d), url.Values{"end": {handle}}) },
 		endOthers:   func(d device) { d.post("/devices", token(d)) },
@@ -133,10 +149,10 @@ func writeLaravel(p *project) {
 	p.insertAfter("app/Providers/"+p.inline("AppServiceProvider")+".php", `function boot\(\)\s*\{`, p.take(listing, "php"))
 	p.add(routes, p.take(listing, "php"))
 	p.add(routes, p.take(trying, "php"))
+	p.run(p.inline("php artisan migrate"))
 }
 
 func checkLaravel(p *project) {
-	p.run(p.inline("php artisan migrate"))
 	p.serve(p.inline("php artisan serve") + " --port " + p.webPort)
 	p.checkPromises(siteWithButtons(http.StatusFound))
 }
@@ -144,6 +160,7 @@ func checkLaravel(p *project) {
 const withDevise = "With Devise"
 
 func followRails(p *project) {
+	p.startNode()
 	writeRails(p)
 	p.leaveOut(withDevise, "ruby", "the project has its own login")
 	p.serve(p.inline("bin/rails server") + " --port " + p.webPort)
@@ -151,6 +168,7 @@ func followRails(p *project) {
 }
 
 func followRailsWithDevise(p *project) {
+	p.startNode()
 	writeRails(p)
 	p.add("Gemfile", `gem "devise"`)
 	p.run(`bundle install --local; bin/rails generate devise:install; bin/rails generate devise User; bin/rails db:migrate
@@ -169,7 +187,6 @@ bin/rails runner 'User.create!(email: "ann@example.org", password: "a password")
 
 // The gems come from Debian. `bundle add` would ask RubyGems, so the test adds the gem's line itself.
 func writeRails(p *project) {
-	p.startNode()
 	p.run("rails new . --minimal --skip-sprockets --skip-bundle --skip-git")
 	p.add("Gemfile", `gem "`+strings.TrimPrefix(p.inline("bundle add redis"), "bundle add ")+`"`)
 	p.run("bundle install --local")

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/internal/harness/testsite"
 )
 
@@ -24,12 +23,13 @@ const springLogins = "src/main/java/shop/Logins.java"
 
 func followSpringSecurity(boot string) func(*project) {
 	return func(p *project) {
+		p.startNode()
 		newSpringProject(p, boot)
 		p.unpack("spring-security")
 		starter := "<groupId>org.springframework.boot</groupId><artifactId>" + p.inline("spring-boot-starter-security") + "</artifactId>"
 		p.insertAfter("pom.xml", "<dependencies>", "<dependency>"+starter+"</dependency>")
 		p.leaveOut(loggingOut, "java", "it is for a login without Spring Security")
-		server := serveSpring(p)
+		server := p.serve(buildSpring(p))
 
 		password := p.find(`generated security password: (\S+)`, read(p.t, server.Dir, server.Name+".log"))
 		user := p.inline("user")
@@ -50,13 +50,18 @@ func followSpringSecurity(boot string) func(*project) {
 	}
 }
 
+func writeSpringOwnLogin(p *project, boot string) (start string) {
+	newSpringProject(p, boot)
+	p.unpack("spring-own-login")
+	p.replace(springLogins, "// page: login", p.take(loggingOut, "java"))
+	p.replace(springLogins, "// page: logout", p.inline("session.invalidate()")+";")
+	return buildSpring(p)
+}
+
 func followSpringOwnLogin(boot string) func(*project) {
 	return func(p *project) {
-		newSpringProject(p, boot)
-		p.unpack("spring-own-login")
-		p.replace(springLogins, "// page: login", p.take(loggingOut, "java"))
-		p.replace(springLogins, "// page: logout", p.inline("session.invalidate()")+";")
-		serveSpring(p)
+		p.startNode()
+		p.serve(writeSpringOwnLogin(p, boot))
 
 		s := siteWithoutForms("ann")
 		s.endOne = func(d device, handle string) { d.post("/devices/end", url.Values{"handle": {handle}}) }
@@ -68,50 +73,52 @@ func followSpringOwnLogin(boot string) func(*project) {
 
 // newSpringProject takes the version of Spring Boot from a property of the Java build, such as boot4.version.
 func newSpringProject(p *project, boot string) {
-	must(p.t, os.MkdirAll(mavenRepository(), 0o755))
 	p.env = append(p.env, quickJVM)
-	p.startNode()
 	p.unpack("spring")
 	p.replace("pom.xml", "BOOT_VERSION", p.find("<"+boot+`\.version>([^<]+)`, read(p.t, checkout, "java/pom.xml")))
 }
 
-// serveSpring takes the steps that do not depend on the kind of login, and starts the application.
-func serveSpring(p *project) *child.Process {
+// buildSpring takes the steps that do not depend on the kind of login, and returns the command that starts the application.
+func buildSpring(p *project) (start string) {
 	p.insertAfter(p.inline("pom.xml"), "<dependencies>", p.take(connecting, "xml"))
 	p.add("src/main/resources/"+p.inline("application.properties"), p.take(connecting, "properties"))
 	p.write("src/main/java/shop/"+p.inline("Devices.java"), p.inline("package")+" shop;\n"+p.take(listing, "java"))
 	p.replace(springLogins, "// page: label", p.take(listing, "java"))
 	p.run("mvn --batch-mode --quiet -Dmaven.repo.local=" + mavenRepository() + " package")
-	return p.serve("java -jar target/shop-1.jar --server.address=127.0.0.1 --server.port=" + p.webPort)
+	return "java -jar target/shop-1.jar --server.address=127.0.0.1 --server.port=" + p.webPort
 }
 
 // The project is a copy of Tomcat's distribution, without the applications that come with it.
+func writeTomcat(p *project, major string) (start string) {
+	p.env = append(p.env, quickJVM)
+	version := p.find(`(?m)^TOMCAT_`+major+` *:= (\S+)`, read(p.t, checkout, "Makefile"))
+	for _, dir := range []string{"bin", "conf", "lib", "temp"} {
+		must(p.t, os.CopyFS(filepath.Join(p.dir, dir), os.DirFS(filepath.Join(*bin, "tomcat", version, dir))))
+	}
+	p.replace("conf/server.xml", `<Server port="8005"`, `<Server port="-1"`)
+	p.replace("conf/server.xml", `<Connector port="8080"`, `<Connector address="127.0.0.1" port="`+p.webPort+`"`)
+	p.unpack("tomcat")
+
+	const application, shop = "webapps/ROOT/", "src/Shop.java"
+	p.write(application+p.inline("META-INF/context.xml"), p.take(connecting, "xml"))
+	p.replace(shop, "// page: logout", p.take(loggingOut, "java"))
+	p.replace(shop, "// page: login", p.take(listing, "java"))
+	p.replace(shop, "// page: label", "SessnodeUsers.of(getServletContext())."+p.inline("setLabel(request, label)")+";")
+	p.write("src/Devices.java", p.take(listing, "java"))
+	jar := p.inline("bin/java/sessnode-tomcat-0-SNAPSHOT.jar")
+	if major == "9" {
+		jar = filepath.Join(filepath.Dir(jar), p.inline("sessnode-tomcat9-0-SNAPSHOT.jar"))
+		p.run("sed -i s/" + p.inline("jakarta") + "/" + p.inline("javax") + "/ src/*.java")
+	}
+	p.run("cp " + jar + " " + p.inline("lib/"))
+	p.run("javac -cp 'lib/*' -d " + application + "WEB-INF/classes src/*.java")
+	return "bin/catalina.sh run"
+}
+
 func followTomcat(major string) func(*project) {
 	return func(p *project) {
-		p.env = append(p.env, quickJVM)
 		p.startNode()
-		version := p.find(`(?m)^TOMCAT_`+major+` *:= (\S+)`, read(p.t, checkout, "Makefile"))
-		for _, dir := range []string{"bin", "conf", "lib", "temp"} {
-			must(p.t, os.CopyFS(filepath.Join(p.dir, dir), os.DirFS(filepath.Join(*bin, "tomcat", version, dir))))
-		}
-		p.replace("conf/server.xml", `<Server port="8005"`, `<Server port="-1"`)
-		p.replace("conf/server.xml", `<Connector port="8080"`, `<Connector address="127.0.0.1" port="`+p.webPort+`"`)
-		p.unpack("tomcat")
-
-		const application, shop = "webapps/ROOT/", "src/Shop.java"
-		p.write(application+p.inline("META-INF/context.xml"), p.take(connecting, "xml"))
-		p.replace(shop, "// page: logout", p.take(loggingOut, "java"))
-		p.replace(shop, "// page: login", p.take(listing, "java"))
-		p.replace(shop, "// page: label", "SessnodeUsers.of(getServletContext())."+p.inline("setLabel(request, label)")+";")
-		p.write("src/Devices.java", p.take(listing, "java"))
-		jar := p.inline("bin/java/sessnode-tomcat-0-SNAPSHOT.jar")
-		if major == "9" {
-			jar = filepath.Join(filepath.Dir(jar), p.inline("sessnode-tomcat9-0-SNAPSHOT.jar"))
-			p.run("sed -i s/" + p.inline("jakarta") + "/" + p.inline("javax") + "/ src/*.java")
-		}
-		p.run("cp " + jar + " " + p.inline("lib/"))
-		p.run("javac -cp 'lib/*' -d " + application + "WEB-INF/classes src/*.java")
-		p.start("tomcat", p.webAddr, "bin/catalina.sh run", testsite.Answers("/form.html", http.StatusOK))
+		p.start("tomcat", p.webAddr, writeTomcat(p, major), testsite.Answers("/form.html", http.StatusOK))
 
 		s := siteWithoutForms("ann")
 		s.endOne = func(d device, handle string) { d.post("/devices", url.Values{"handle": {handle}}) }

@@ -63,18 +63,31 @@ var builtByMake = []string{"go install ./cmd/sessnode", "make java"}
 // startNode runs the block that begins every page, with further rules for the node.
 func (p *project) startNode(rules ...string) {
 	p.t.Helper()
-	for _, command := range lines(p.take("Start a node", "sh")) {
-		switch {
-		case slices.Contains(builtByMake, command):
-		case strings.HasPrefix(command, "sessnode serve"):
-			for _, rule := range rules {
-				command += " -redis-rules '" + rule + "'"
-			}
-			p.serveNode(command)
-		default:
+	command := serveCommand + p.prepareNode()
+	for _, rule := range rules {
+		command += " -redis-rules '" + rule + "'"
+	}
+	p.serveNode(command)
+}
+
+const serveCommand = "sessnode serve"
+
+// prepareNode runs that block up to its last command, which starts the node. It returns the flags of that command.
+func (p *project) prepareNode() (flags string) {
+	p.t.Helper()
+	must(p.t, os.MkdirAll(mavenRepository(), 0o755)) // A reader who uses Maven has this directory, which Spring's page unpacks into.
+	commands := lines(p.take("Start a node", "sh"))
+	last := len(commands) - 1
+	for _, command := range commands[:last] {
+		if !slices.Contains(builtByMake, command) {
 			p.run(command)
 		}
 	}
+	flags, ok := strings.CutPrefix(commands[last], serveCommand)
+	if !ok {
+		p.t.Fatalf("the first block ends with %q, want %s", commands[last], serveCommand)
+	}
+	return flags
 }
 
 // serveNode runs a command that starts a node, and waits until the node is ready.
@@ -183,9 +196,9 @@ func (p *project) cut(file, pattern string) (before, match, after string) {
 	return text[:start], text[start:end], text[end:]
 }
 
-// pathWith returns the setting of PATH that searches a directory first.
-func pathWith(dir string) string {
-	return "PATH=" + dir + string(os.PathListSeparator) + os.Getenv("PATH")
+// pathWith returns the setting of PATH that searches some directories first.
+func pathWith(dirs ...string) string {
+	return "PATH=" + strings.Join(append(dirs, os.Getenv("PATH")), string(os.PathListSeparator))
 }
 
 func lines(text string) []string { return strings.Split(strings.TrimSpace(text), "\n") }

@@ -1,5 +1,6 @@
 // Package startpages_test follows each page in docs/start as a reader would. It puts the page's code blocks into a new project, runs the page's
-// commands, and checks the login, the list of devices and the logouts. It fails if a page has a block that it has not used.
+// commands, and checks the login, the list of devices and the logouts. It fails if a page has a block that it has not used. It also
+// runs `sessnode chaos app` on each page's site.
 //
 // It changes only ports and paths, and the commands that build sessnode or need RubyGems. The pages' other installations run as they stand,
 // so they get the newest libraries, as a reader does. Run it with `make start-pages-test`.
@@ -67,6 +68,9 @@ func TestEveryPageIsFollowed(t *testing.T) {
 	for _, file := range files {
 		if !followed[strings.TrimSuffix(file.Name(), ".md")] {
 			t.Errorf("readings lacks docs/start/%s", file.Name())
+		}
+		if labSites[strings.TrimSuffix(file.Name(), ".md")] == nil {
+			t.Errorf("labSites lacks docs/start/%s", file.Name())
 		}
 	}
 }

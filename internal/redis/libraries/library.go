@@ -2,6 +2,9 @@ package libraries
 
 import "slices"
 
+// noRemedy is the ErrorAsLogout of a library that cannot be told to let errors through.
+const noRemedy = "and no setting prevents that"
+
 // Library is one row of the table. Its patterns have the syntax of session rules.
 type Library struct {
 	Name  string // Name is the library's word in -redis-sessions. It is released, so it never changes.
@@ -43,6 +46,9 @@ type Library struct {
 	DeletingLogout string
 	// Gap says when a slow request still undoes a logout, if that is so for a reason which no line in the application removes.
 	Gap string
+	// ErrorAsLogout is set if the library is known to take an error of the store for a missing session. It continues a sentence that says so
+	// with the remedy, in Markdown.
+	ErrorAsLogout string
 
 	// Merging says how parallel writes to a session are merged, or why they cannot be.
 	Merging Merging

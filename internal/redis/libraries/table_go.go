@@ -32,5 +32,6 @@ var goLibraries = []Library{{
 	PrefixSetting: "`prefix` in the URL of `PROVIDER_CONFIG`",
 	Sessions:      []string{"[0-9a-f]{16}"},
 	IDs:           ReusedOverPool, Cookie: PlainCookie,
-	Merging: Merging{Obstacle: gobObstacle},
+	ErrorAsLogout: noRemedy, // RedisProvider.Exist returns false after an error.
+	Merging:       Merging{Obstacle: gobObstacle},
 }}
