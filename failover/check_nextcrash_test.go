@@ -135,7 +135,8 @@ func (w *world) noteTold(n *simNode, f *fact, copies int) {
 			holders++
 		}
 	}
-	f.margin = max(f.margin, min(copies, holders, w.cfg.backups+1)) // A slot that moves has a further copy for a moment.
+	ended := max(copies-holders, 0)
+	f.margin = max(f.margin, min(copies, w.cfg.backups+1)-ended) // A slot that moves has a further copy for a moment.
 	w.checkBackups(n, f)
 }
 

@@ -26,13 +26,13 @@ func (c *Core) dropSpareCopy(now replica.Instant, s *slot) {
 }
 
 // hasAllCopies reports whether the claim of a live primary names as many other replicas as the slot can have. A confirmation can overtake
-// the claim that has evicted some, so an older claim proves nothing.
+// the claim that has evicted some, so an older claim proves nothing. Neither does one that may have waited through a pause of this node.
 func (c *Core) hasAllCopies(now replica.Instant, s *slot) bool {
 	backups := c.cfg.Backups
 	if c.lifecycle.isSetAside { // The slot may lack a copy for hours, after which this one would bring back deleted keys.
 		backups = min(backups, c.countTakers()-1)
 	}
-	isCurrent := s.claim.Epoch >= s.mergedUnder && !c.suspect(now, s.claim.Primary)
+	isCurrent := s.claim.Epoch >= s.mergedUnder && !c.suspect(now, s.claim.Primary) && !c.hasJustStalled(now)
 	return isCurrent && len(s.claim.Backups) >= backups && !s.claim.Holds(c.Self())
 }
 

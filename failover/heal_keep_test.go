@@ -183,3 +183,23 @@ func TestRefusedLastChunkIsNoConfirmation(t *testing.T) {
 	}
 	r.wantValue(r.id, "v", "new")
 }
+
+// A is deposed, keeps its copy, and pauses again. The slot gets its full number of copies, and both of them crash. When A resumes, it first
+// reads the claim that names them.
+func TestNewsFromBeforeAPauseDropsNoCopy(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1, multipleDeaths: true, detectsSplits: true, giveUpAfter: formerLostAfter})
+	successor, third := r.backups[0], r.others[0]
+	r.fate = dropSnapshots
+	r.pause(r.primary.name, 800*time.Millisecond, false)
+	r.run(850 * time.Millisecond)
+	r.fate = nil
+	r.pause(r.primary.name, 8*time.Second, false)
+	r.await("the new copy", 7*time.Second, func() bool { return successor.core.Claim(r.slot).Holds(third.self.Boot) })
+	r.run(10 * time.Millisecond)
+	for _, n := range []*simNode{successor, third} {
+		r.kill(n.name, time.Second)
+		r.restartAfter(n.name, 9*time.Second)
+	}
+	r.run(20 * time.Second)
+	r.wantValue(r.id, "v", "old")
+}

@@ -56,9 +56,10 @@ func (c *Core) expectOffers(q *slotElection) {
 func (c *Core) receiveOffer(now replica.Instant, from replica.Boot, m replica.Message, fx *replica.Effects) {
 	switch m := m.(type) {
 	case *replica.Offer:
+		isUnmet := c.suspect(now, from) && !c.HasLeft(from) // The next scan would give up its offer, after it had sent its clients here.
 		if s := c.slotAt(m.Slot); s == nil {
 			return
-		} else if c.serving(now, m.Slot) != replica.StatusOK {
+		} else if isUnmet || c.serving(now, m.Slot) != replica.StatusOK {
 			if m.Chunk == 0 && !m.Last { // this node may serve the slot before the sender tries again
 				s.data.Expect(from, m.Lineage)
 			}

@@ -39,8 +39,12 @@ func (c *Core) holdsLeaseFrom(now replica.Instant, b replica.Boot) bool {
 // once other members have had the time to be heard.
 func (c *Core) alone(now replica.Instant) bool {
 	matters := func(b replica.Boot) bool { return !c.isBystander(now, b) }
-	hasJustStalled := c.stalled(now) || c.lifecycle.stalledAt != 0 && now.Mono-c.lifecycle.stalledAt <= c.cfg.suspectAfter()
-	return !hasJustStalled && !slices.ContainsFunc(c.alive, matters)
+	return !c.hasJustStalled(now) && !slices.ContainsFunc(c.alive, matters)
+}
+
+// hasJustStalled reports whether this node has run for too short a time since a stall to know which members are silent.
+func (c *Core) hasJustStalled(now replica.Instant) bool {
+	return c.stalled(now) || c.lifecycle.stalledAt != 0 && now.Mono-c.lifecycle.stalledAt <= c.cfg.suspectAfter()
 }
 
 // renewUnbackedLease renews the lease for slots without backups. While it holds, any member can extend it. Once it has

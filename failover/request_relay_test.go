@@ -1,6 +1,7 @@
 package failover_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -55,5 +56,21 @@ func TestEvictedBackupRelaysAroundItsBrokenLink(t *testing.T) {
 	r.run(5 * time.Second)
 	if backup.core.Role(r.slot) != replica.Holder || backup.core.Relay(backup.instant(r.now), r.slot) != r.others[0].self.Boot {
 		t.Errorf("the evicted backup does not relay through the third member:\n%s", r.describe(r.slot))
+	}
+}
+
+// A primary gives up the offer of a node that gossip has not reported to it yet. If it confirmed the first chunk, that node would send its
+// clients there.
+func TestOfferOfAnUnknownNodeIsRefused(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1})
+	const stranger replica.Boot = 1
+	var fx replica.Effects
+	r.primary.core.Receive(r.primary.instant(r.now), stranger, &replica.Offer{Slot: r.slot, Transfer: 1}, &fx)
+	isRefusal := func(e replica.Envelope) bool {
+		reply, isReply := e.Msg.(*replica.OfferReply)
+		return isReply && reply.Refused
+	}
+	if !slices.ContainsFunc(fx.Send, isRefusal) {
+		t.Errorf("the primary sends %+v, want a refusal", fx.Send)
 	}
 }

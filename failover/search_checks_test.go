@@ -125,6 +125,8 @@ func (s *search) judge(n *simNode, d replica.Done) {
 			s.noteShown(n, f)
 		case f.commit.Destroy && shown == nil: // A missing session is logged out too.
 		case wasKnown:
+			if s.now > 5866*time.Millisecond {
+			}
 			s.checkMiss(n, f, p.arrived)
 		}
 	}
