@@ -1,0 +1,58 @@
+// Package readiness finds out whether a cluster serves a client. A connection alone proves too little, because its node may wait for other
+// members, or be cut off under the guard policy.
+package readiness
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/replica"
+)
+
+const (
+	// ProbeEvery is the time between two probes that succeed.
+	ProbeEvery   = time.Second
+	probeRetry   = 100 * time.Millisecond // probeRetry is the time after one that has failed.
+	probeTimeout = time.Second
+	// unreadyAfter is how long all probes must fail. It outlasts a failover, during which commands wait and succeed: libraries that
+	// send PING before each use of a connection would otherwise fail.
+	unreadyAfter = 5 * time.Second
+)
+
+// Loader is the part of a client that the probes need.
+type Loader interface {
+	Load(ctx context.Context, l *replica.Load) (replica.Result, error)
+}
+
+// Watch reads a session that does not exist, again and again until ctx is done. It reports nil while the cluster serves, and otherwise the
+// reason. After a failure it tries another slot, so that a few lost slots do not take all proxies out of service.
+func Watch(ctx context.Context, cluster Loader, app string, report func(unready error)) {
+	key := replica.Key{App: app, ID: rand.Text()}
+	var failingSince time.Time
+	hasServed := false
+	for ctx.Err() == nil {
+		began := time.Now()
+		attempt, cancel := context.WithTimeout(sessions.Tolerate(ctx, sessions.AnyFailure), probeTimeout)
+		_, err := cluster.Load(attempt, &replica.Load{Key: key, Peek: true, Probe: true})
+		cancel()
+		if err == nil || replica.Gone(err) || errors.Is(err, replica.ErrOverloaded) { // A busy cluster serves.
+			failingSince, hasServed = time.Time{}, true
+			report(nil)
+			sleep.For(ctx, ProbeEvery)
+			continue
+		}
+		if failingSince.IsZero() {
+			failingSince = began
+		}
+		if ctx.Err() == nil && (!hasServed || time.Since(failingSince) >= unreadyAfter) {
+			report(fmt.Errorf("the cluster does not serve: %w", err))
+		}
+		key.ID = rand.Text()
+		sleep.For(ctx, probeRetry)
+	}
+}
