@@ -16,7 +16,7 @@ import (
 // On an isolated node, which holds only some of the sessions, handlers end them or say that they could not.
 func TestHandlersEndSessionsThatTheirSideLacks(t *testing.T) {
 	testenv.Slow(t)
-	runCluster(t, 3, nil, func(c *cluster) {
+	runCluster(t, 3, givingUpSoon, func(c *cluster) {
 		t := c.t
 		c.wait(10 * time.Second)
 		m, err := client.ManagerConfig{Store: c.nodes[0].node, App: "test", Cookie: client.Cookie{Name: "sid"}}.Build()

@@ -37,10 +37,10 @@ func runCluster(t *testing.T, n int, change func(*node.Config), test func(*clust
 	synctest.Test(t, func(t *testing.T) { test(startCluster(t, n, change)) })
 }
 
-// startCluster starts nodes in the bubble of t, whose end kills them.
 // givingUpSoon lets a side open the slots that it lacks as soon as it takes over.
 func givingUpSoon(c *node.Config) { c.LostAfter = 1500 * time.Millisecond }
 
+// startCluster starts nodes in the bubble of t, whose end kills them.
 func startCluster(t *testing.T, n int, change func(*node.Config)) *cluster {
 	t.Helper()
 	c := &cluster{t: t, net: testcluster.NewNetwork(t)}

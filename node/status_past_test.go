@@ -71,8 +71,11 @@ func TestNoLossIsClaimedAfterAPartitionHasHealed(t *testing.T) {
 		"halves":    {hosts(1, 2), hosts(3, 4)},
 		"all nodes": {hosts(1), hosts(2), hosts(3), hosts(4)},
 	} {
-		onDisks := withDisks(t, func(cfg *node.Config) { cfg.AloneAfter = 3 * time.Second })
-		for kind, change := range map[string]func(*node.Config){"in memory": nil, "with disks": onDisks} {
+		onDisks := withDisks(t, func(cfg *node.Config) {
+			givingUpSoon(cfg)
+			cfg.AloneAfter = 3 * time.Second
+		})
+		for kind, change := range map[string]func(*node.Config){"in memory": givingUpSoon, "with disks": onDisks} {
 			t.Run(name+" "+kind, func(t *testing.T) {
 				runCluster(t, 4, change, func(c *cluster) {
 					c.wait(20 * time.Second)

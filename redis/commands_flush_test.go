@@ -124,6 +124,7 @@ func TestFlushInAPartitionIsNoSuccess(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.play(t, []partitionCase{{prefix: "key"}}, func(partitionCase) string { return loginAt1 })
 		c.isolateFirst()
+		c.doors[0].dial(t).do("GET", "visitor") // A minority serves only once a visitor has asked it.
 		for _, door := range c.doors[:2] {
 			if got := door.dial(t).do("FLUSHALL"); !strings.HasSuffix(got, string(errFlushPartial)) {
 				t.Errorf("got %q, want %q", got, errFlushPartial)

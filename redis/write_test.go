@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/failover"
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
@@ -268,6 +269,7 @@ func TestKeysSetAgainKeepNothingOfTheirEarlierLife(t *testing.T) {
 		time.Sleep(time.Second)
 		each("HSET h# both 2 → 1\nHSET s# new 1 → 1\nHSET sess:# new 1 → 1")
 		// The member offers its copy of a slot only if the others may lack one of its writes, so it gets some in every slot.
+		time.Sleep(failover.GiveUpAfterDefault)
 		cutOff := c.doors[2].dial(t)
 		for i := range 200 {
 			cutOff.transcript(fmt.Sprintf("SET other%d 1 → OK", i))
@@ -304,6 +306,7 @@ func TestDeletedKeysStayDeletedWhenAMemberReturns(t *testing.T) {
 			client.transcript("GETDEL " + keyOf(i) + " → 1")
 		}
 		// This request makes the cut-off node serve as a side of its own. Otherwise it would drop its copies without a merge.
+		time.Sleep(failover.GiveUpAfterDefault)
 		c.doors[2].dial(t).transcript("SET other 1 EX 60 → OK")
 		time.Sleep(6 * time.Minute)
 		c.Heal()
