@@ -45,6 +45,8 @@ type setup struct {
 	zones        int  // zones is how many zones the nodes are dealt to in turn, or zero.
 	slots        int  // slots is zero for the product's default.
 	isEmbedded   bool // isEmbedded means that each node's process has its own copy of the site.
+	hasProxies   bool // hasProxies means that each node's machine has its own copy of the site, with a client that probes as a proxy does.
+	ignoresMark  bool // ignoresMark means that the site takes every "not found" for true, as a Redis library does.
 	profileBytes int  // profileBytes is the size of a session. The default is 1,000.
 }
 
@@ -58,6 +60,9 @@ func (s setup) String() string {
 	}
 	return strings.TrimSpace(text)
 }
+
+// sharesMachines reports whether the site runs on the machines of the nodes, so that a visitor's requests take several ways.
+func (s setup) sharesMachines() bool { return s.isEmbedded || s.hasProxies }
 
 func (s setup) zoneOf(i int) string {
 	if s.zones == 0 {

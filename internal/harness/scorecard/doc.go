@@ -18,8 +18,8 @@
 // `make cells` draws a cluster, a trouble and a next step from each seed, and takes that step as soon as the status calls it safe. The seed
 // fixes the cell, but not its history. Each error begins with the promise that is broken:
 //
-//	silence   No answer lacks a live session or an acknowledged write.
-//	safe      After the step, requests fail for no longer than a failover.
+//	silence   No answer lacks a live session, an acknowledged write or a logout.
+//	safe      After the step, requests fail for no longer than a failover, and none after a restart.
 //	recovery  At most 1.5 times the missing data is copied, and no healthy node is evicted meanwhile.
 //	the end   Ten seconds after the trouble, no request fails, the nodes are ready, and no warning claims a loss.
 package scorecard

@@ -42,15 +42,16 @@ const drawnSlots = 64
 
 func (d drawnCell) String() string {
 	s := d.setup
-	return fmt.Sprintf("%d nodes, %d backups, %d zones, %s, disks %t, embedded %t: %s for %v, then %s (%s)",
-		s.nodes, s.backups, s.zones, s.split, s.hasDisks, s.isEmbedded, d.trouble.name, d.lasts, d.step, name(d.target))
+	return fmt.Sprintf("%d nodes, %d backups, %d zones, %s, disks %t, embedded %t, proxies %t, mark ignored %t: %s for %v, then %s (%s)",
+		s.nodes, s.backups, s.zones, s.split, s.hasDisks, s.isEmbedded, s.hasProxies, s.ignoresMark, d.trouble.name, d.lasts, d.step, name(d.target))
 }
 
-// bothSidesServe reports whether the trouble is a partition under available: the zone takes over because it is no minority, and the others
-// because clients ask them. Reads may then be outdated and writes may conflict (G4, G5). No session may be missing even so (G12).
+// bothSidesServe reports whether the trouble is a partition under available: the part that is cut off takes over because it is no minority,
+// and the others because clients ask them. Reads may then be outdated and writes may conflict (G4, G5).
 func (d drawnCell) bothSidesServe() bool {
 	isMinority := 2*len(d.setup.nodesIn("z1")) < d.setup.nodes
-	return d.trouble.name == zoneOutage.name && !isMinority && d.setup.split == node.SplitAvailable
+	isCutInHalves := d.setup.nodes == 2 && (d.trouble.name == nodeOutage.name || d.trouble.name == wholeOutage.name)
+	return d.setup.split == node.SplitAvailable && (isCutInHalves || d.trouble.name == zoneOutage.name && !isMinority)
 }
 
 func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))] }
@@ -73,10 +74,18 @@ func draw(seed uint64) drawnCell {
 		troubles = append(troubles, zoneOutage, zoneOutage)
 		steps = append(steps, zoneLoss, zoneLoss)
 	}
-	return drawnCell{
+	d := drawnCell{
 		setup: s, trouble: pick(random, troubles...), lasts: milliseconds(500 + random.IntN(pick(random, 5000, 12000, 25000))),
 		step: pick(random, steps...), target: random.IntN(s.nodes),
 	}
+	d.setup.hasProxies = !s.isEmbedded && pick(random, false, true)
+	d.setup.ignoresMark = pick(random, false, false, true)
+	if hasTwoNodes := random.IntN(8) == 0; hasTwoNodes {
+		d.setup.nodes, d.setup.backups, d.setup.zones, d.setup.split = 2, 1, 0, node.SplitAvailable
+		d.trouble = pick(random, steady(dead), nodeOutage, wholeOutage, stall(1), stall(2))
+		d.step, d.target = pick(random, noStep, restart, kill), random.IntN(2)
+	}
+	return d
 }
 
 func steady(i illness) trouble { return trouble{illness: i, isSteady: true} }

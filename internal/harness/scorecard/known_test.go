@@ -19,8 +19,13 @@ func TestEmbeddedNodeIsCutOff(t *testing.T) {
 	playKnown(t, drawnCell{setup: setup{nodes: 3, isEmbedded: true}, trouble: nodeOutage, lasts: 12 * time.Second})
 }
 
+// Only their probes reach the nodes, unless a request is under way at the cut.
+func TestProxiesSitOutAnOutage(t *testing.T) {
+	playKnown(t, drawnCell{setup: setup{nodes: 3, hasProxies: true, ignoresMark: true}, trouble: wholeOutage, lasts: 12 * time.Second})
+}
+
 func TestBothReplicasStall(t *testing.T) {
-	playKnown(t, drawnCell{setup: setup{nodes: 5}, trouble: stall(2), lasts: 6 * time.Second})
+	playKnown(t, drawnCell{setup: setup{nodes: 5, ignoresMark: true}, trouble: stall(2), lasts: 6 * time.Second})
 }
 
 // The first cell takes no step, because the loss of a zone that happens to hold no slot alone is safe at once, and ends the warning.
