@@ -23,6 +23,8 @@ type fact struct {
 	margin int
 	// keptUntil is the wall-clock time until which no node may forget the commit because its session or its tombstone is over.
 	keptUntil int64
+	// isDroppedUnaware means that the last copy was given up for replicas that had only just ended.
+	isDroppedUnaware bool
 }
 
 // factsMax is how many of a slot's latest facts are checked.
@@ -233,14 +235,20 @@ func (w *world) noteCopy(n *simNode, slot uint32) {
 	}
 }
 
+// unnoticedWithin is the silence after which a node suspects a member.
+const unnoticedWithin = 500 * time.Millisecond
+
 // checkDrop fails if a node has given up its copy, and a fact is now on fewer nodes than its margin. The contract allows that only to a
 // node that needs the memory or is set aside.
 func (w *world) checkDrop(n *simNode, slot uint32) {
 	w.note("%s drops its copy of slot %d", n.name, slot)
 	needsMemory := w.cfg.stores && w.cfg.cold || n.core.HasMemoryLimit()
 	mayDrop := needsMemory || n.core.IsSetAside()
+	primary := w.boots[n.core.Claim(slot).Primary]
+	isUnaware := primary != nil && !primary.up && w.now-primary.diedAt < unnoticedWithin && n.pause.lasted == 0
 	for _, f := range w.currentFacts(slot) {
 		holders := w.holders(f)
+		f.isDroppedUnaware = f.isDroppedUnaware || isUnaware && holders == 0
 		isShort := holders < f.margin
 		if !w.excuses("copies are kept", isShort && mayDrop) && isShort {
 			w.fail("%s drops %v, which must survive %d more crashes, and is now on %d nodes\n%s", n.name, f, f.margin-1, holders, w.describe(slot))

@@ -224,7 +224,7 @@ func (s *search) checkSurvival() {
 		switch {
 		case f.margin > 0:
 			s.fail("%v is lost, although fewer nodes have failed than it had copies", f)
-		case f.stamp.IsZero(), s.wasTaken(f):
+		case f.stamp.IsZero(), s.wasTaken(f), f.isDroppedUnaware:
 			s.excuse(excusedByCrashes)
 		case s.cfg.stores && !s.awaitsAllBackups(f.commit):
 			s.excuse(excusedBySkipping)
