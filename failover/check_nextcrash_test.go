@@ -245,7 +245,7 @@ func (w *world) checkDrop(n *simNode, slot uint32) {
 	needsMemory := w.cfg.stores && w.cfg.cold || n.core.HasMemoryLimit()
 	mayDrop := needsMemory || n.core.IsSetAside()
 	primary := w.boots[n.core.Claim(slot).Primary]
-	isUnaware := primary != nil && !primary.up && w.now-primary.diedAt < unnoticedWithin && n.pause.lasted == 0
+	isUnaware := primary != nil && !primary.up && w.now-primary.diedAt < unnoticedWithin && n.silentUntil < primary.diedAt
 	for _, f := range w.currentFacts(slot) {
 		holders := w.holders(f)
 		f.isDroppedUnaware = f.isDroppedUnaware || isUnaware && holders == 0
