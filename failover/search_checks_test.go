@@ -208,9 +208,19 @@ func (s *search) checkReferral(stale, primary *simNode, f *sentFact, arrived tim
 	r := s.verdicts.referrals[at]
 	hasReferred := r.to == primary.self.Boot && r.at < arrived
 	isUndisturbed := s.pair(stale, primary).troubledAt < s.verdicts.offers[at].at
-	if hasReferred && isUndisturbed && f.margin > 0 && !s.cfg.guard {
+	if hasReferred && isUndisturbed && f.margin > 0 && !s.cfg.guard && !stale.hasOnlyTried(f.fact) {
 		s.fail("%s sends clients to %s, whose answer lacks %v", stale.name, primary.name, f)
 	}
+}
+
+// hasOnlyTried reports whether a node has a write from its own attempt, which it has never acknowledged and need not offer. The client got
+// its answer from another side.
+func (n *simNode) hasOnlyTried(f *fact) bool {
+	v := n.core.Newest(f.slot, f.commit.Key)
+	if v == nil || f.commit.Destroy || f.stamp.IsZero() || f.stamp.Boot == n.self.Boot {
+		return false
+	}
+	return slices.ContainsFunc(v.Attrs, func(a *replica.Attr) bool { return a.Name == f.commit.Changes[0].Name && a.Stamp.Boot == n.self.Boot })
 }
 
 // checkSurvival fails if a cluster that has settled lacks a fact (G1, G2, P2).
