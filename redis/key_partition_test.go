@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/failover"
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/failover"
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/node"
