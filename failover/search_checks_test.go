@@ -125,8 +125,6 @@ func (s *search) judge(n *simNode, d replica.Done) {
 			s.noteShown(n, f)
 		case f.commit.Destroy && shown == nil: // A missing session is logged out too.
 		case wasKnown:
-			if s.now > 5866*time.Millisecond {
-			}
 			s.checkMiss(n, f, p.arrived)
 		}
 	}
@@ -213,12 +211,15 @@ func (s *search) checkReferral(stale, primary *simNode, f *sentFact, arrived tim
 	}
 }
 
-// hasOnlyTried reports whether a node has a write from its own attempt, which it has never acknowledged and need not offer. The client got
+// hasOnlyTried reports whether a node has a commit from its own attempt, which it has never acknowledged and need not offer. The client got
 // its answer from another side.
 func (n *simNode) hasOnlyTried(f *fact) bool {
 	v := n.core.Newest(f.slot, f.commit.Key)
-	if v == nil || f.commit.Destroy || f.stamp.IsZero() || f.stamp.Boot == n.self.Boot {
+	if v == nil || f.stamp.IsZero() || f.stamp.Boot == n.self.Boot {
 		return false
+	}
+	if f.commit.Destroy {
+		return v.Stamp.Boot == n.self.Boot
 	}
 	return slices.ContainsFunc(v.Attrs, func(a *replica.Attr) bool { return a.Name == f.commit.Changes[0].Name && a.Stamp.Boot == n.self.Boot })
 }
