@@ -265,3 +265,22 @@ func TestLeaveHurriesTheBackup(t *testing.T) {
 	})
 	r.await("no commit is open", 5*time.Millisecond, func() bool { return r.primary.core.Open() == 0 })
 }
+
+// A backup has answered a commit, and delays its acknowledgement. Meanwhile it gets the claim of a rival primary, which it cannot follow. The
+// rival would take that acknowledgement for one of its own entries, and report a copy that does not exist.
+func TestDelayedAcknowledgementGoesToNoRival(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1})
+	backup, rival := r.backups[0], r.others[0]
+	set := r.set(r.primary, "new", replica.DurableAll)
+	r.await("the commit is answered", 5*time.Millisecond, func() bool { return set.given })
+	claim := backup.core.Claim(r.slot)
+	claim.Epoch, claim.Primary = claim.Epoch+32, rival.self.Boot
+	var fx replica.Effects
+	backup.core.Receive(backup.instant(r.now), rival.self.Boot, &replica.Claims{Claims: []replica.Claim{claim}}, &fx)
+	backup.core.Tick(backup.instant(r.now+50*time.Millisecond), &fx)
+	for _, e := range fx.Send {
+		if _, isAck := e.Msg.(*replica.Ack); isAck && e.To == rival.self.Boot {
+			t.Errorf("the rival gets %+v", e.Msg)
+		}
+	}
+}
