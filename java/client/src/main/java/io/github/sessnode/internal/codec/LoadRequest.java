@@ -3,7 +3,8 @@ package io.github.sessnode.internal.codec;
 import io.github.sessnode.Stamp;
 
 /** A Load. If known is null, the whole session is wanted, and digest and since are ignored. A probe is no visitor's request. */
-public record LoadRequest(String application, String id, boolean peek, Stamp known, long digest, Stamp since, boolean probe) implements Request {
+public record LoadRequest(
+        String application, String id, boolean peek, Stamp known, long digest, Stamp since, boolean probe) implements Request {
     /** Makes the load of a visitor. */
     public LoadRequest(String application, String id, boolean peek, Stamp known, long digest, Stamp since) {
         this(application, id, peek, known, digest, since, false);
