@@ -45,7 +45,8 @@ func TestNodeWithoutItsInterfaceServesAlone(t *testing.T) {
 	for _, id := range ids {
 		res, err := local.Load(t.Context(), &replica.Load{Key: replica.Key{App: client.AppDefault, ID: id}})
 		switch {
-		case errors.Is(firstError(err, res.Err()), replica.ErrNotFound): // was on the others
+		case errors.Is(err, replica.ErrUnavailable): // The session is on the others, which are awaited.
+		case errors.Is(firstError(err, res.Err()), replica.ErrNotFound): // They have been given up.
 		case err != nil:
 			t.Fatalf("a session that the node may hold: %v", err)
 		default:
