@@ -32,9 +32,10 @@ func asAnn(t *testing.T) func(context.Context, sessionAction) error {
 	m := manager(t, client.ManagerConfig{Store: slowLoads{clienttest.NewStore()}, PlaceBy: func(*http.Request) string { return "acme" }})
 	login := httptest.NewRecorder()
 	m.Wrap(http.HandlerFunc(logIn)).ServeHTTP(login, httptest.NewRequest(http.MethodPost, "/?user=ann", nil))
+	cookie := login.Result().Cookies()[0]
 	return func(ctx context.Context, action sessionAction) (err error) {
 		r := httptest.NewRequestWithContext(ctx, http.MethodPost, "/", nil)
-		r.AddCookie(login.Result().Cookies()[0])
+		r.AddCookie(cookie)
 		m.Wrap(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			err = action(r.Context(), m, client.FromContext(r.Context()))
 		})).ServeHTTP(httptest.NewRecorder(), r)
