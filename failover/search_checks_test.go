@@ -30,6 +30,8 @@ type searchChecks struct {
 type referral struct {
 	to replica.Boot
 	at time.Duration
+	// offeredAt is when the offer began that the primary has confirmed. One that starts over later may still be on its way.
+	offeredAt time.Duration
 }
 
 // offer is the last offer of a stale replica, and when it began.
@@ -93,7 +95,7 @@ func (s *search) noteReferral(n *simNode, slot uint32) {
 	if s.verdicts.referrals[at].to == to {
 		return
 	}
-	s.verdicts.referrals[at] = referral{to, s.now}
+	s.verdicts.referrals[at] = referral{to, s.now, s.verdicts.offers[at].at}
 	if s.isRunning(to) {
 		s.readAll(s.boots[to], slot)
 	}
@@ -205,7 +207,7 @@ func (s *search) checkReferral(stale, primary *simNode, f *sentFact, arrived tim
 	at := slotReplica{f.slot, stale.self.Boot}
 	r := s.verdicts.referrals[at]
 	hasReferred := r.to == primary.self.Boot && r.at < arrived
-	isUndisturbed := s.pair(stale, primary).troubledAt < s.verdicts.offers[at].at
+	isUndisturbed := s.pair(stale, primary).troubledAt < r.offeredAt && !stale.leaving // A leave counts as a crash (G1).
 	if hasReferred && isUndisturbed && f.margin > 0 && !s.cfg.guard && !stale.hasOnlyTried(f.fact) {
 		s.fail("%s sends clients to %s, whose answer lacks %v", stale.name, primary.name, f)
 	}
