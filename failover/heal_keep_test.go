@@ -184,21 +184,23 @@ func TestRefusedLastChunkIsNoConfirmation(t *testing.T) {
 	r.wantValue(r.id, "v", "new")
 }
 
-// A is deposed, keeps its copy, and pauses again. The slot gets its full number of copies, and both of them crash. When A resumes, it first
-// reads the claim that names them.
+// A is deposed, keeps its copy, and pauses again. It is sent a claim with the full number of copies, and both of those crash. When A
+// resumes, it first reads that claim.
 func TestNewsFromBeforeAPauseDropsNoCopy(t *testing.T) {
 	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1, multipleDeaths: true, detectsSplits: true, giveUpAfter: formerLostAfter})
 	successor, third := r.backups[0], r.others[0]
 	r.fate = dropSnapshots
 	r.pause(r.primary.name, 800*time.Millisecond, false)
 	r.run(850 * time.Millisecond)
-	r.fate = nil
-	r.pause(r.primary.name, 8*time.Second, false)
-	r.await("the new copy", 7*time.Second, func() bool { return successor.core.Claim(r.slot).Holds(third.self.Boot) })
+	r.pause(r.primary.name, 800*time.Millisecond, false)
+	full := successor.core.Claim(r.slot)
+	full.Epoch, full.Backups = full.Epoch+1, []replica.Boot{third.self.Boot}
+	r.world.send(successor, replica.Envelope{To: r.primary.self.Boot, Msg: &replica.Claims{Claims: []replica.Claim{full}}})
 	r.run(10 * time.Millisecond)
+	r.fate = nil
 	for _, n := range []*simNode{successor, third} {
 		r.kill(n.name, time.Second)
-		r.restartAfter(n.name, 9*time.Second)
+		r.restartAfter(n.name, 2*time.Second)
 	}
 	r.run(20 * time.Second)
 	r.wantValue(r.id, "v", "old")
