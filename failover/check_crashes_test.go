@@ -52,7 +52,7 @@ func (w *world) checkLoss(n *simNode) {
 		if w.cfg.detectsSplits && !slices.ContainsFunc(w.check.highest[slot].Replicas(), w.isRunning) {
 			w.check.divided[slot] = true // Whatever copy is left may continue the slot, even one of another history.
 		}
-		if n.core.Role(slot) == replica.Learner {
+		if n.core.Role(slot) == replica.Learner && !n.core.Copies(slot) { // One with the whole snapshot is a copy.
 			continue
 		}
 		for _, v := range n.core.Versions(slot) {
