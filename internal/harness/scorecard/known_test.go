@@ -9,7 +9,7 @@ import (
 	"github.com/sessnode/sessnode/node"
 )
 
-// These cells could be drawn too. Each needs one rule of the product, so they are the trials of the mutants cell-*.
+// These cells could be drawn too. Each needs one rule of the product, and some are the trials of the mutants cell-*.
 
 func TestWholeNetworkFails(t *testing.T) {
 	playKnown(t, drawnCell{setup: setup{nodes: 3, isEmbedded: true}, trouble: wholeOutage, lasts: 4 * time.Second})
