@@ -44,6 +44,21 @@ func (c *Core) isGivenUp(now replica.Instant, s *slot) bool {
 	return s.lostSince != 0 && now.Mono-s.lostSince > c.waitForReplicas(now, s)
 }
 
+// waitsAgain reports whether an election for a lost slot must be abandoned: a member that may have the slot has failed or
+// been heard since the election began, or another member is waiting for such a one.
+func (c *Core) waitsAgain(now replica.Instant, s *slot, q *slotElection) bool {
+	if q.purpose != claimLost && q.purpose != revive {
+		return false
+	}
+	if c.awaitsReplica(now, s, func(b replica.Boot) bool { return slices.Contains(q.promisers, b) }) {
+		return true
+	}
+	if q.purpose == revive && s.isOfClaim(s.claim) {
+		return false
+	}
+	return q.isAwaited || !c.isGivenUp(now, s)
+}
+
 // waitLeft returns for how much longer a slot expects a replica to return, or zero. Elections ask every member for that, because a node that
 // has joined after the replicas fell silent does not know them. Under guard the roster tells it.
 func (c *Core) waitLeft(now replica.Instant, s *slot) time.Duration {

@@ -100,3 +100,31 @@ func TestReturningReplicaIsAwaitedUntilGossipListsIt(t *testing.T) {
 	}
 	r.wantValue(r.id, "v", "old")
 }
+
+// A has evicted its backup B, and has then been silent for lost-after. B asks for the slot, and gets a late message of A. Gossip drops A a
+// moment later, so the election no longer waits for its answer.
+func TestReplicaThatIsHeardDuringAnElectionIsAwaitedAgain(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1, detectsSplits: true, giveUpAfter: formerLostAfter})
+	evicted := r.backups[0]
+	r.fate = dropSnapshots
+	r.pause(evicted.name, 800*time.Millisecond, false)
+	r.run(time.Second)
+	hasAsked := false
+	r.fate = func(from, to *simNode, m replica.Message) fate {
+		_, isAsk := m.(*replica.Ask)
+		hasAsked = hasAsked || isAsk && from == evicted
+		if from == r.primary && to == evicted && len(r.kept) == 0 {
+			return keep
+		}
+		return r.mute(r.primary)(from, to, m)
+	}
+	r.await("the election", 5*time.Second, func() bool { return hasAsked })
+	r.release()
+	r.run(100 * time.Millisecond)
+	r.net.falselyDead[[2]string{evicted.name, r.primary.name}] = r.now + time.Minute
+	r.setMembers(evicted)
+	r.run(time.Second)
+	if r.stats.events[failover.EventRevived] > 0 {
+		t.Fatal("the slot continues from the stale copy")
+	}
+}
