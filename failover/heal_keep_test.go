@@ -205,3 +205,31 @@ func TestNewsFromBeforeAPauseDropsNoCopy(t *testing.T) {
 	r.run(20 * time.Second)
 	r.wantValue(r.id, "v", "old")
 }
+
+// A evicts its backup B, takes a write, and copies the slot to C. Neither gets the claims that say so. A then crashes, and B takes over.
+func TestLearnerReportsAWholeSnapshotToABackupThatTakesOver(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1, multipleDeaths: true, detectsSplits: true})
+	evicted, learner := r.backups[0], r.others[0]
+	r.fate = func(from, to *simNode, m replica.Message) fate {
+		switch m := m.(type) {
+		case *replica.Claims, *replica.Offer:
+			return drop
+		case *replica.Update, *replica.Snapshot:
+			if to == evicted {
+				return drop
+			}
+		case *replica.Ask:
+			if from == r.primary && len(m.Slots) > 0 && !m.Slots[0].Known.Holds(evicted.self.Boot) {
+				return drop
+			}
+		}
+		return pass
+	}
+	r.set(r.primary, "new", replica.DurableAll)
+	r.await("the learner is named", 10*time.Second, func() bool { return r.primary.core.Claim(r.slot).Holds(learner.self.Boot) })
+	r.kill(r.primary.name, 100*time.Millisecond)
+	r.await("the evicted backup takes over", 2*time.Second, func() bool { return r.serves(evicted, r.slot) })
+	if got := r.value(evicted); got != "new" {
+		t.Errorf("got %q, want the value that the learner has", got)
+	}
+}
