@@ -44,7 +44,7 @@ func (w *world) checkAwaited(n *simNode, e replica.Event) {
 }
 
 // checkReopened fails if a node opens a slot empty or from a stale copy although no fault has kept a replica from it. The slot is divided
-// until the copies that are left have been merged.
+// until the copies that are left have been merged. A replica that still runs is the other side of a partition (G3, G12).
 func (w *world) checkReopened(n *simNode, slot uint32) {
 	w.check.lost[slot], w.check.divided[slot] = true, true
 	if !w.cfg.detectsSplits {
@@ -53,9 +53,13 @@ func (w *world) checkReopened(n *simNode, slot uint32) {
 	for _, b := range w.check.highest[slot].Replicas() {
 		m := w.boots[b]
 		isCopy := m != nil && m != n && m.up && !m.leaving && m.core.Copies(slot)
-		if isCopy && !w.wereSeparated(n, m) {
+		if !isCopy {
+			continue
+		}
+		if !w.wereSeparated(n, m) {
 			w.fail("%s gives up slot %d, and can reach the replica %s\n%s", n.name, slot, m.name, w.describe(slot))
 		}
+		w.notePartition("%s gives up slot %d, and its replica %s still runs", n.name, slot, m.name)
 	}
 }
 
