@@ -122,5 +122,6 @@ func (c *Core) whyClosed(now replica.Instant, s *slot) string {
 	if w.Slots == 0 {
 		return ""
 	}
-	return fmt.Sprintf("no copy of these sessions is in reach: waiting %v more for %s: 'sessnode forget' ends the wait", w.Left.Round(time.Second), w.Names())
+	return fmt.Sprintf("no copy of these sessions is in reach: waiting %v more for %s: 'sessnode forget' ends the wait for one that will never return",
+		w.Left.Round(time.Second), w.Names())
 }
