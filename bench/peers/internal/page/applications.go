@@ -22,7 +22,7 @@ func pageTimes(s *sheet) {
 	for _, app := range pages.Apps() {
 		median := s.overRedis(pages.Sessnode, app.Name, report.P50)
 		writing := s.compared(pages.Sessnode, app.Name, report.WriteP50) / s.compared(pages.WaitingRedis, app.Name, report.WriteP50)
-		s.row(slices.Concat([]string{app.Text, median}, s.onBoth(app.Name, report.P99, format.Duration), []string{times(writing)})...)
+		s.row(slices.Concat([]string{app.Text, median}, s.onBoth(app.Name, report.P99, duration), []string{times(writing)})...)
 		workloads = append(workloads, app.Name)
 	}
 	s.roundTrips(workloads)
@@ -38,7 +38,7 @@ func drawPageTimes(s *sheet) {
 			bars = append(bars, report.Label{Name: name, Text: name})
 		}
 	}
-	chart := report.Bars{Title: "The median time of a page; shorter is better", Workload: PageTimes, Figure: report.P50, Format: format.Duration}
+	chart := report.Bars{Title: "The median time of a page; shorter is better", Workload: PageTimes, Figure: report.P50, Format: duration}
 	s.draw(pageTimesChart, "The median time of each application's page", medians, chart, bars)
 }
 
@@ -49,21 +49,21 @@ func goPages(s *sheet) {
 		for _, figure := range []string{report.ReadP50, report.WriteP50, report.LoginP50, report.LogoutP50} {
 			cells = append(cells, format.Tenths(s.compared(setup.Name, pages.GoTimes, figure)/1000))
 		}
-		s.row(append(cells, format.Whole(s.compared(setup.Name, pages.GoRate, report.Rate)))...)
+		s.row(append(cells, amount(s.compared(setup.Name, pages.GoRate, report.Rate)))...)
 	}
 }
 
 func parallelRequests(s *sheet) {
 	locked := s.compared(pages.Redis, pages.Parallel, report.P50)
 	merged := s.compared(pages.Sessnode, pages.Parallel, report.P50)
-	fmt.Fprintf(&s.text, "All have ended after %s on Redis, and after %s on sessnode.\n", format.Duration(locked), format.Duration(merged))
+	fmt.Fprintf(&s.text, "All have ended after %s on Redis, and after %s on sessnode.\n", duration(locked), duration(merged))
 }
 
 func pageRates(s *sheet) {
 	s.head("Application", "Pages/s relative to Redis", "Redis's CPU time per page", "sessnode's CPU time per page")
 	for _, app := range pages.Apps() {
 		rate := s.overRedis(pages.Sessnode, app.Name, report.Rate)
-		s.row(slices.Concat([]string{app.Text, rate}, s.onBoth(app.Name, report.ServerCPU, format.Duration))...)
+		s.row(slices.Concat([]string{app.Text, rate}, s.onBoth(app.Name, report.ServerCPU, duration))...)
 	}
 }
 
@@ -71,7 +71,7 @@ func sharedConnection(s *sheet) {
 	s.head("Client", "Requests/s on sessnode", "Relative to Redis")
 	var workloads []string
 	for _, t := range pages.Traffics() {
-		s.row(t.Text, format.Whole(s.compared(pages.Sessnode, t.Name, report.Rate)), s.overRedis(pages.Sessnode, t.Name, report.Rate))
+		s.row(t.Text, amount(s.compared(pages.Sessnode, t.Name, report.Rate)), s.overRedis(pages.Sessnode, t.Name, report.Rate))
 		workloads = append(workloads, t.Name)
 	}
 	s.roundTrips(workloads)
@@ -92,7 +92,7 @@ func (s *sheet) roundTrips(workloads []string) {
 		for _, workload := range workloads {
 			micros = max(micros, s.compared(store, workload, report.RoundTrip))
 		}
-		return format.Duration(micros)
+		return duration(micros)
 	}
 	fmt.Fprintf(&s.text, "\nThe median round trip was at most %s to Redis and %s to the nodes.\n",
 		longest(pages.Redis), longest(pages.Sessnode))

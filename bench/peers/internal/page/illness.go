@@ -18,6 +18,6 @@ func illness(s *sheet) {
 	s.head("The node", "Failed requests in the first 10 s", "Failed later", "Slowest later request")
 	for _, cell := range IllnessCells {
 		get := func(figure string) float64 { return s.compared(cell.Name, Illness, figure) }
-		s.row(cell.Text, format.Whole(get("failed_in_grace")), format.Whole(get("failed_later")), format.Duration(get("slowest_later_us")))
+		s.row(cell.Text, format.Whole(get("failed_in_grace")), format.Whole(get("failed_later")), simulatedDuration(get("slowest_later_us")))
 	}
 }

@@ -19,12 +19,12 @@ func TestWriteReplacesOnlyWhatWasMeasured(t *testing.T) {
 	}
 	got := read(t, root, pageFile)
 	text, rest := section(t, got, Nodes)
-	for _, want := range []string{"commit abc (2 cores)", "| 9 nodes | 2,222 | 900 µs | 1 | 1.5 % |", "Go client, 3 of the requests failed"} {
+	for _, want := range []string{"commit abc (2 cores)", "| 9 nodes | 2,200 | 900 µs | 1 | 1.5 % |", "Go client, 3 of the requests failed"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the section lacks %q:\n%s", want, text)
 		}
 	}
-	if _, want := section(t, before, Nodes); rest != want || strings.Contains(text, "1,111") {
+	if _, want := section(t, before, Nodes); rest != want || strings.Contains(text, "1,100") {
 		t.Errorf("the page has changed elsewhere, or keeps figures of the earlier run:\n%s", got)
 	}
 }
@@ -34,14 +34,14 @@ func TestEachSectionNamesItsOwnRun(t *testing.T) {
 	must(t, nodesPart(1111).Save(dir, Nodes))
 	must(t, pageTimesPart().Save(dir, PageTimes))
 	must(t, Write(root, dir))
-	if chart := read(t, root, filepath.Join(chartsDir, pageTimesChart)); !strings.Contains(chart, "2.50 ms") {
+	if chart := read(t, root, filepath.Join(chartsDir, pageTimesChart)); !strings.Contains(chart, "2.6 ms") {
 		t.Errorf("the chart lacks the median:\n%s", chart)
 	}
 	for part, wants := range map[string][]string{
 		Nodes: {"commit abc (2 cores)"},
 		PageTimes: {
 			"commit def (8 cores)", "It was quick.", "540 µs to Redis and 560 µs to",
-			"| Django | 1.25 × | 3.00 ms | 4.00 ms | 1.10 × |",
+			"| Django | 1.3 × | 3.0 ms | 4.0 ms | 1.1 × |",
 		},
 	} {
 		got, _ := section(t, read(t, root, pageFile), part)
@@ -115,10 +115,10 @@ func TestGoPagesShowEachKindOfPage(t *testing.T) {
 		s.Comparison.Add(setup.Name, pages.GoTimes, report.Figures{
 			report.ReadP50: 1100, report.WriteP50: 2200, report.LoginP50: 3300, report.LogoutP50: 4400, report.Rate: 1,
 		})
-		s.Comparison.Add(setup.Name, pages.GoRate, report.Figures{report.Rate: float64(5000 + i)})
+		s.Comparison.Add(setup.Name, pages.GoRate, report.Figures{report.Rate: float64(5000 + 100*i)})
 	}
 	goPages(&s)
-	if got, want := s.text.String(), "| scs on Redis | 1.1 | 2.2 | 3.3 | 4.4 | 5,002 |"; !strings.Contains(got, want) {
+	if got, want := s.text.String(), "| scs on Redis | 1.1 | 2.2 | 3.3 | 4.4 | 5,200 |"; !strings.Contains(got, want) {
 		t.Errorf("the table lacks %q:\n%s", want, got)
 	}
 }
@@ -148,7 +148,7 @@ func pageTimesPart() Part {
 	for _, app := range pages.Apps() {
 		p.Comparison.Add(pages.Redis, app.Name, report.Figures{report.P50: 2000, report.WriteP50: 2100, report.P99: 3000, report.RoundTrip: 540})
 		p.Comparison.Add(pages.WaitingRedis, app.Name, report.Figures{report.WriteP50: 3000})
-		p.Comparison.Add(pages.Sessnode, app.Name, report.Figures{report.P50: 2500, report.WriteP50: 3300, report.P99: 4000, report.RoundTrip: 560})
+		p.Comparison.Add(pages.Sessnode, app.Name, report.Figures{report.P50: 2600, report.WriteP50: 3300, report.P99: 4000, report.RoundTrip: 560})
 	}
 	return p
 }

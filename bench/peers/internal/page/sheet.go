@@ -81,5 +81,3 @@ func (s *sheet) warn(setup string, failed, wrong float64) bool {
 	fmt.Fprintf(&s.text, "\n**With %s, %s of the requests failed and %s got a wrong answer.**\n", setup, format.Whole(failed), format.Whole(wrong))
 	return true
 }
-
-func times(ratio float64) string { return fmt.Sprintf("%.2f ×", ratio) }

@@ -29,7 +29,7 @@ func failover(s *sheet) {
 		{Name: "from death to promotion, worst", Text: "Time until a slot has a new primary, worst"},
 		{Name: "slowest request", Text: "Slowest request"},
 	} {
-		s.row(f.Text, format.Whole(s.figure("killed: "+f.Name))+" ms", format.Whole(s.figure("silent: "+f.Name))+" ms")
+		s.row(f.Text, amount(s.figure("killed: "+f.Name))+" ms", amount(s.figure("silent: "+f.Name))+" ms")
 	}
 	s.scenarioErrors()
 }
@@ -60,8 +60,8 @@ func allToAll(s *sheet) {
 				if get(report.Behind) > behindPercentMax {
 					title += " (overloaded)"
 				}
-				s.row(title, format.Whole(float64(count)), format.Whole(get(report.ChangeBytes)), share,
-					format.Duration(get(report.ServerCPU)), format.Whole(get(report.Lost)))
+				s.row(title, format.Whole(float64(count)), amount(get(report.ChangeBytes)), share,
+					duration(get(report.ServerCPU)), format.Whole(get(report.Lost)))
 			}
 		}
 	}
@@ -81,11 +81,11 @@ func client(s *sheet) {
 		s.row(cells...)
 	}
 	quiet := " at " + format.Whole(report.ClientQuietRate) + " requests/s"
-	row("Requests/s, 64 callers", report.ClientBusy, report.Rate, format.Whole)
-	row("Requests/s, one caller", report.ClientAlone, report.Rate, format.Whole)
-	row("Median latency"+quiet, report.ClientQuiet, report.P50, format.Duration)
-	row("p99 latency"+quiet, report.ClientQuiet, report.P99, format.Duration)
-	row("The store's CPU time per request"+quiet, report.ClientQuiet, report.ServerCPU, format.Duration)
+	row("Requests/s, 64 callers", report.ClientBusy, report.Rate, amount)
+	row("Requests/s, one caller", report.ClientAlone, report.Rate, amount)
+	row("Median latency"+quiet, report.ClientQuiet, report.P50, duration)
+	row("p99 latency"+quiet, report.ClientQuiet, report.P99, duration)
+	row("The store's CPU time per request"+quiet, report.ClientQuiet, report.ServerCPU, duration)
 	for _, setup := range setups {
 		s.comparisonErrors(setup)
 	}
@@ -95,7 +95,7 @@ func nodes(s *sheet) {
 	s.head("Servers", "Requests/s", "The servers' CPU time per request", "Network bytes per request", "An idle server's share of a core")
 	row := func(text string, setup report.Label, count int) {
 		get := func(figure string) float64 { return s.compared(setup.Name, report.Nodes(count), figure) }
-		s.row(text, format.Whole(get(report.Rate)), format.Duration(get(report.ServerCPU)), format.Whole(get(report.Bytes)),
+		s.row(text, amount(get(report.Rate)), duration(get(report.ServerCPU)), amount(get(report.Bytes)),
 			format.Tenths(get(report.IdleCPU))+" %")
 	}
 	row(waitingRedis.Text, waitingRedis, report.RedisServers)
