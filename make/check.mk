@@ -2,7 +2,7 @@
 
 .PHONY: static format vet modules vuln lint lint-main lint-nested imports cross simulation-test process-test slow-test
 .PHONY: race race-in-process race-adapters race-processes raced-directories
-.PHONY: test-all suite-times test-packages splits scorecard cells hundred replay fuzz cover
+.PHONY: test-all test-packages splits scorecard cells hundred replay fuzz cover
 
 bin/adapters.work: MODULES = $(ADAPTERS)
 bin/nested.work: MODULES = $(NESTED)
@@ -101,11 +101,6 @@ slow-test: bin/nested.work ## the other tests that `make test` skips, and those 
 test-all: ## the long suites that .ci/run leaves out, except those that have passed on their present inputs; FRESH=1, SUITES=REGEXP; needs Debian, root and an idle machine
 	.ci/debian-packages $(DEBIAN_TEST) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS) $(DEBIAN_IMAGE) php-redis php-symfony-cache python3-django-redis
 	.ci/test-all
-
-suite-times: PAGE = docs/internals/testing.md
-suite-times: ## copy the times that the last test-all has reported to the testing page
-	@test -s bin/test-all/times.md || { echo 'There are no times yet: run make test-all.'; exit 1; }
-	sed -i -e '/^<!-- suite-times -->$$/r bin/test-all/times.md' -e '/^<!-- suite-times -->$$/,/^<!-- end -->$$/{/^<!-- /!d}' $(PAGE)
 
 test-packages: # the programs without which some Go tests are skipped
 	.ci/debian-packages $(DEBIAN_TEST)

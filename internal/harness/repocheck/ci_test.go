@@ -23,7 +23,7 @@ var notRun = map[string][]string{
 	"It measures, and gives no verdict.": {"bench", "bench-micro", "bench-network", "bench-release", "bench-site", "bench-tomcat",
 		"figures"},
 	"It prepares a measurement.":  {"bench-java", "bench-java-if-possible", "pages-packages"},
-	"It writes or removes files.": {"alerts-record", "clean", "image", "packages", "page", "pgo", "suite-times"},
+	"It writes or removes files.": {"alerts-record", "clean", "image", "packages", "page", "pgo"},
 	"It prints a list.":           {"help", "help-all", "raced-directories"},
 }
 
