@@ -1,4 +1,4 @@
-// Package chaosapp_test runs `sessnode chaos app` on the examples, with the command that the README shows.
+// Package chaosapp_test runs `sessnode chaos app` on the examples, with the command that the guide shows.
 package chaosapp_test
 
 import (
@@ -53,7 +53,7 @@ func TestVerdicts(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			dir := testenv.LogDir(t)
-			line := commandOf(t, "README.md") + ` -out "$OUT" ` + test.flags
+			line := commandOf(t, "docs/guide/chaos-testing.md") + ` -out "$OUT" ` + test.flags
 			if test.start != "" {
 				line += ` -start 'echo $PORT >"$OUT/port"; '"$START"`
 			}
@@ -73,12 +73,6 @@ func TestVerdicts(t *testing.T) {
 				t.Error("the application is still running")
 			}
 		})
-	}
-}
-
-func TestTheGuideHasTheCommandOfTheREADME(t *testing.T) {
-	if got, want := commandOf(t, "docs/guide/chaos-testing.md"), commandOf(t, "README.md"); got != want {
-		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

@@ -30,6 +30,8 @@ func followExpressWithOwnIDs(p *project) {
 }
 
 func writeExpress(p *project) {
+	p.leaveOut(touring, "sh", "TestTour runs it")
+	p.leaveOut(touring, "text", "TestTour expects it")
 	p.run(p.take(connecting, "sh"))
 	p.write(p.inline("app.mjs"), p.take(connecting, "js")+p.take(loggingOut, "js")+p.take(listing, "js"))
 }

@@ -1,47 +1,20 @@
 package startpages_test
 
 import (
-	"net"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestTranscriptOfTheREADME gives the README's transcript to a shell as one block, and expects exactly the output that it shows.
-func TestTranscriptOfTheREADME(t *testing.T) {
-	if *bin == "" {
-		t.Skip("run make start-pages-test")
-	}
-	p := newProject(t, filepath.Join(checkout, "README.md"))
-	root, err := filepath.Abs(checkout)
+// The README shows a program, and then tells the reader to run the example. .ci/install/readme runs both.
+func TestProgramOfTheREADMEIsTheExample(t *testing.T) {
+	prose, blocks, err := parse(read(t, checkout, "README.md"))
 	must(t, err)
-	p.env = append(p.env, "CHECKOUT="+root)
-	p.run(`(cd "$CHECKOUT" && git ls-files examples | tar -c -T -) | tar -x`) // As in a fresh clone, no npm package is installed.
-	must(t, os.Symlink(*bin, filepath.Join(p.dir, "bin")))
-	p.env = append(p.env, "PORT="+p.webPort, "REDIS_URL=redis://"+p.redisAddr)
-	p.env = append(p.env, "SESSNODE_BIND="+p.nodeAddr, "SESSNODE_STATE_DIR="+t.TempDir())
-	p.write("Makefile", "build:\n") // `make start-pages-test` has built the binary.
-
-	const heading = "With your Redis session library"
-	p.write("pasted", p.take(heading, "sh"))
-	got := p.run("MAKEFLAGS= MAKELEVEL= timeout 5m bash <pasted >printed 2>complaints; cat printed")
-	if diff := cmp.Diff(p.take(heading, "text"), got); diff != "" {
-		t.Errorf("-README +terminal:\n%s\n%s", diff, read(t, p.dir, "complaints"))
-	}
-	for _, addr := range []string{p.nodeAddr, p.redisAddr, p.webAddr} {
-		if conn, err := net.Dial("tcp", addr); err == nil {
-			conn.Close()
-			t.Errorf("something still listens at %s", addr)
-		}
-	}
-}
-
-func TestHandlerOfTheREADMEIsThatOfTheExample(t *testing.T) {
-	handler := newProject(t, filepath.Join(checkout, "README.md")).take("sessnode", "go")
-	if !strings.Contains(read(t, checkout, "examples/visits/main.go"), handler) {
-		t.Errorf("examples/visits/main.go does not have this handler:\n%s", handler)
+	readme := &page{t: t, prose: prose, blocks: blocks, local: strings.NewReplacer()}
+	got := readme.take("A whole program", "go")
+	_, want, _ := strings.Cut(read(t, checkout, "examples/visits/main.go"), "\n") // The README leaves out the package comment.
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("-examples/visits/main.go +README:\n%s", diff)
 	}
 }

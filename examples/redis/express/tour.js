@@ -1,4 +1,4 @@
-// This is the site in the README's transcript. Its page /set takes a second, so that requests overlap. To run it, after `npm ci`:
+// This is the site of the tour in docs/start/express.md. Its page /set takes a second, so that requests overlap. To run it, after `npm ci`:
 //	REDIS_URL=redis://127.0.0.1:6380 PORT=8080 node tour.js
 // The login asks for no password. Only /devices needs sessnode, so you can compare the other pages on Redis.
 import { setTimeout } from 'node:timers/promises';
