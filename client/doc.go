@@ -8,7 +8,7 @@
 // ends those sessions on all servers, so that no request in flight can bring one back:
 //
 //	s := client.FromContext(r.Context())
-//	err = s.LogIn(client.Login{User: "ann", Label: r.UserAgent()})
+//	err = s.LogIn(client.Login{User: "ann", Label: r.UserAgent(), ClearOtherUser: true})
 //
 //	// In later requests:
 //	devices, err := sessions.Devices(r.Context(), "ann", s)

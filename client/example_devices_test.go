@@ -2,7 +2,6 @@ package client_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log"
 	"net/http"
@@ -37,12 +36,8 @@ func Example_devices() {
 
 func logIn(w http.ResponseWriter, r *http.Request) {
 	user := r.FormValue("user") // Check the password here.
-	s := client.FromContext(r.Context())
-	before, err := client.Principal(s)
-	if before != "" && before != user {
-		err = s.Destroy() // The new user must not inherit another user's attributes.
-	}
-	if err := errors.Join(err, s.LogIn(client.Login{User: user, Label: r.UserAgent()})); err != nil {
+	login := client.Login{User: user, Label: r.UserAgent(), ClearOtherUser: true}
+	if err := client.FromContext(r.Context()).LogIn(login); err != nil {
 		http.Error(w, "Please try again.", http.StatusInternalServerError)
 	}
 }

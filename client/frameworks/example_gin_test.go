@@ -1,7 +1,6 @@
 package frameworks_test
 
 import (
-	"errors"
 	"net/http"
 
 	"github.com/gin-contrib/sessions"
@@ -31,11 +30,7 @@ func siteWithManager(store client.Store, addRoutes func(*gin.Engine)) http.Handl
 	engine.POST("/login", func(c *gin.Context) {
 		user := c.PostForm("user") // Check the password here.
 		s := client.FromContext(c.Request.Context())
-		before, err := client.Principal(s)
-		if before != "" && before != user {
-			err = s.Destroy() // The new user must not inherit another user's attributes.
-		}
-		answer(c, errors.Join(err, s.LogIn(client.Login{User: user})))
+		answer(c, s.LogIn(client.Login{User: user, ClearOtherUser: true}))
 	})
 	engine.POST("/logout", func(c *gin.Context) {
 		answer(c, client.FromContext(c.Request.Context()).Destroy())

@@ -17,6 +17,7 @@ import (
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/harness/logintest"
 )
 
 // panics includes the values for which gin does not call the function of gin.CustomRecovery.
@@ -114,6 +115,20 @@ func TestGinExample(t *testing.T) {
 			wantShown("the logout", bob, "/")
 		})
 	}
+}
+
+func TestGinLogins(t *testing.T) {
+	silenceGin()
+	t.Run("manager", func(t *testing.T) {
+		logintest.Check(t, func(store client.Store) http.Handler { return siteWithManager(store, managerRoutes) })
+	})
+	t.Run("gin-contrib sessions", func(t *testing.T) {
+		site := func(store client.Store) http.Handler { return siteWithGinSessions(store, ginSessionsRoutes) }
+		logintest.CheckOutages(t, site, func(_ *testing.T, store client.Store, id string) string {
+			shown, _ := post(site(store), "sid="+id, "/show", "")
+			return strings.TrimSuffix(shown, "/")
+		})
+	})
 }
 
 // gin cannot take back a response, and it sends status 200 after some panics. Neither may report a discarded change as a success.

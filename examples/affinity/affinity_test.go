@@ -19,6 +19,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/harness/logintest"
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/node"
@@ -236,6 +237,8 @@ func primary(t testing.TB, b *browser, servers map[string]*appServer) replica.Me
 	t.Fatal("no server lives")
 	return replica.Member{}
 }
+
+func TestLogin(t *testing.T) { logintest.CheckHandler(t, login) }
 
 // After the login, requests reach the server whose node is the session's primary. When that server fails, another one answers
 // with the session's content, and soon the new primary's server does.

@@ -99,18 +99,18 @@ func newApp(n *node.Node) (http.Handler, error) {
 	}), nil
 }
 
-// login stores the user, and renews the session id to prevent session fixation.
+// login accepts any name. A real one checks a password first.
 func login(w http.ResponseWriter, r *http.Request) {
 	s := client.FromContext(r.Context())
-	if err := errors.Join(s.RenewID(), client.Set(s, "user", r.FormValue("user"))); err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
+	if err := s.LogIn(client.Login{User: r.FormValue("user"), ClearOtherUser: true}); err != nil {
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
 	}
 }
 
 // visit counts the visits of a user.
 func visit(w http.ResponseWriter, r *http.Request) {
 	s := client.FromContext(r.Context())
-	user, err := client.Get[string](s, "user")
+	user, err := client.Principal(s)
 	if err != nil {
 		http.Error(w, "Please try again.", http.StatusInternalServerError)
 		return

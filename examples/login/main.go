@@ -53,7 +53,8 @@ func showUser(w http.ResponseWriter, r *http.Request) {
 
 // logIn accepts any name. A real site checks a password and a CSRF token first.
 func logIn(w http.ResponseWriter, r *http.Request) {
-	if err := client.FromContext(r.Context()).LogIn(client.Login{User: r.FormValue("user")}); err != nil {
+	login := client.Login{User: r.FormValue("user"), ClearOtherUser: true}
+	if err := client.FromContext(r.Context()).LogIn(login); err != nil {
 		http.Error(w, "Please try again.", http.StatusServiceUnavailable)
 	}
 }

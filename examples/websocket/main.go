@@ -63,7 +63,7 @@ func login(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s := client.FromContext(r.Context())
-	if s.RenewID() != nil || client.SetPrincipal(s, name) != nil {
+	if s.LogIn(client.Login{User: name, ClearOtherUser: true}) != nil {
 		http.Error(w, "Please try again.", http.StatusInternalServerError)
 		return
 	}

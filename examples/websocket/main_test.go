@@ -15,6 +15,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/harness/logintest"
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 )
 
@@ -56,6 +57,8 @@ func TestMessagesExtendTheSessionAndSilenceEndsIt(t *testing.T) {
 		wantRefusal(t, ann, first, http.StatusUnauthorized)
 	})
 }
+
+func TestLogin(t *testing.T) { logintest.CheckHandler(t, login) }
 
 func TestHandshakeIsRefused(t *testing.T) {
 	onSite(t, func(t *testing.T, s site) {

@@ -54,7 +54,7 @@ var moduleOwners = map[string]string{
 var forTestsOnly = []string{
 	"github.com/google/go-cmp", "github.com/rogpeppe/go-internal", "go.uber.org/goleak",
 	module + "/chaos/simnet", module + "/internal/harness/archivemodel", module + "/internal/harness/testcluster", module + "/internal/harness/testenv",
-	module + "/internal/harness/testsite",
+	module + "/internal/harness/testsite", module + "/internal/harness/logintest",
 }
 
 func TestImportsFollowTheLayers(t *testing.T) {

@@ -1,0 +1,9 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/sessnode/sessnode/internal/harness/logintest"
+)
+
+func TestLogin(t *testing.T) { logintest.CheckHandler(t, logIn) }
