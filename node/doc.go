@@ -4,12 +4,26 @@
 //	go n.Run(ctx)
 //	sessions := client.NewManager(n, client.Cookie{Name: "sid"})
 //
-// [New] binds the socket. [Node.Run] joins or bootstraps a cluster and serves until its context is done, then shuts down gracefully;
-// wait for it to return before the process exits. [Node.Close] stops the node immediately. A Node implements client.Store, and serves
-// the slots for which it is primary without using the network. See docs/guide/embedding.md in the repository.
+// A Node implements client.Store, and serves the slots for which it is primary without using the network. See docs/guide/embedding.md in
+// the repository.
 //
-// The rest of this comment is for readers of the source. The package connects a state machine, called the core, to the network, the
-// disk and the clock. The core assigns slots (package failover) and replicates sessions (package replica).
+// # What an application calls
+//
+//   - [New] binds the socket.
+//   - [Node.Run] joins or bootstraps a cluster and serves until its context is done. It then hands the node's sessions over, so wait for it
+//     to return before the process exits.
+//   - [Node.Ready] answers a load balancer's health check.
+//   - [Node.Status] describes the node and its cluster, with warnings.
+//   - [Node.Forget] gives up a member whose machine is gone for good.
+//   - [Node.Close] stops the node immediately, like a crash. Call it in tests, or if you do not get as far as Run.
+//
+// An application rarely needs the other methods. Packages client and redis call [Node.Load], [Node.Commit] and the like, and package metrics
+// calls [Node.Metrics]. Those such as [Node.Console], [Node.Happened], [Node.Wake] and [Node.ShowAdmin] serve the sessnode command and its
+// web console.
+package node
+
+// The package connects a state machine, called the core, to the network, the disk and the clock. The core assigns slots (package failover)
+// and replicates sessions (package replica).
 //
 // # Source files
 //
@@ -51,4 +65,3 @@
 //
 // In addition there are a reader and a writer for each lane of a connection (package wire), a link to each member with a higher
 // incarnation id, one goroutine per seed lookup, the gossip transport's reader, and memberlist's own.
-package node
