@@ -51,7 +51,8 @@
 //   - Every wait has a timeout.
 //
 // A Client owns its TCP or QUIC connections and their goroutines; [Client.Close] stops them all. A Manager does not need to be closed.
-//
+package client
+
 // # Source files
 //
 //	client.go, conn_*.go  Client: dialing, cluster layout, routing, retries, flow control, statistics
@@ -62,4 +63,3 @@
 //	events*.go            consumer groups: registration, polling, handlers, acknowledgements
 //	codec.go              JSON and gob attribute codecs; internal/lossless checks their round trips
 //	errors.go, aliases.go errors, and names from other packages that handlers need
-package client

@@ -4,7 +4,8 @@
 // A key is a session. A string is one attribute of that session; a hash, set, sorted set or list has one attribute per field as long as they
 // fit. Commands are linearizable per key and reply as Redis 7 does. [Rules] select the keys that are protected from stale writes after a
 // logout. The package does no replication; the Store does.
-//
+package redis
+
 // This package has the listener, the connections, the table of commands, and the commands that concern a connection, the server or several
 // keys. The names of its files say where each is:
 //
@@ -38,4 +39,3 @@
 //	parallel      working on several keys of one command at a time
 //
 // The code tour in docs/internals/code-tour.md follows a SET and a login through them, and shows how to add a command.
-package redis

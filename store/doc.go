@@ -11,7 +11,7 @@
 // deleted. [Check] and [Repair] work on a store that does not open.
 //
 // An export is a single file with the sessions of a whole cluster, for import into another: see [ExportWriter].
-//
+package store
+
 // Files are named by job: format_* encode and encrypt; write*, read* and recover* use the log; index.go tracks where each slot's data
 // is; compact* reclaim space; damage* detect corruption and repair* recover from it; dir* implement the directory backend.
-package store

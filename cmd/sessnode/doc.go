@@ -6,7 +6,8 @@
 //	sessnode status                          the cluster as one node sees it
 //	sessnode members, slots, top             the cluster as reported by every member
 //	sessnode demo                            three nodes, two application servers, and a page to kill nodes from
-//
+package main
+
 // main.go selects the command, and each command has a file of its name with its flags and help. A small command is complete there. The
 // others call a package under internal:
 //
@@ -23,4 +24,3 @@
 //	chaoscmd              the subcommands of chaos
 //
 // All commands use cli, flagvalue, hostport and secret for their input, display for their output, and exit for errors and exit codes.
-package main

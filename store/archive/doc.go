@@ -8,8 +8,8 @@
 // No request waits for the archive. If it is slow, unreachable or full, the copy only falls behind.
 //
 // [OpenDir] returns the backend for a shared directory, and package postgres the one for a database.
-//
+package archive
+
 // Files are named by job: send* upload the node's log, restore* fill a disk at startup, merge* import abandoned logs into a running
 // cluster, takeover* and site* keep two sites from serving at once, catalog.go tracks the logs and their writers, and operator.go serves
 // the command "sessnode archive".
-package archive
