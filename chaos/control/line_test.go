@@ -40,15 +40,6 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// tempDir returns a directory whose path is short enough for a Unix socket.
-func tempDir(t *testing.T) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("", "line")
-	must(t, err)
-	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
-	return dir
-}
-
 // open opens a line that answers with the reversed request.
 func open(t *testing.T, dir, name string) *Line {
 	t.Helper()
@@ -71,7 +62,7 @@ func ask(t *testing.T, dir, name, request string) (string, error) {
 }
 
 func TestARequestIsAnswered(t *testing.T) {
-	dir := tempDir(t)
+	dir := testenv.SocketDir(t)
 	l := open(t, dir, "one")
 	for range clientsMax + 1 {
 		if answer, err := ask(t, dir, "one", "abc"); answer != "cba" || err != nil {
@@ -97,7 +88,7 @@ func TestARequestIsAnswered(t *testing.T) {
 }
 
 func TestTwoLabs(t *testing.T) {
-	dir := tempDir(t)
+	dir := testenv.SocketDir(t)
 	one, two := open(t, dir, "one"), open(t, dir, "two")
 	defer two.Close()
 	if _, err := Listen(dir, "one"); !errors.Is(err, ErrTaken) {
@@ -119,7 +110,7 @@ func TestTwoLabs(t *testing.T) {
 }
 
 func TestBadInputEndsItsOwnCallAlone(t *testing.T) {
-	dir := tempDir(t)
+	dir := testenv.SocketDir(t)
 	l := open(t, dir, "one")
 	defer l.Close()
 	long := strings.Repeat("x", requestMax)
@@ -152,7 +143,7 @@ func TestBadInputEndsItsOwnCallAlone(t *testing.T) {
 }
 
 func TestNobodyWaitsForALabThatSaysNothing(t *testing.T) {
-	dir := tempDir(t)
+	dir := testenv.SocketDir(t)
 	l, err := Listen(dir, "one")
 	if errors.Is(err, ErrUnsupported) {
 		testenv.Missing(t, "%v", err)
@@ -204,7 +195,7 @@ func wantNone(t *testing.T, path string) {
 }
 
 func TestTheNextLabReplacesWhatAKilledOneLeft(t *testing.T) {
-	dir := tempDir(t)
+	dir := testenv.SocketDir(t)
 	left := killed(t, dir)
 	if _, err := ask(t, dir, DefaultName, "ab"); !errors.Is(err, ErrNoLab) {
 		t.Errorf("a stale socket: %v", err)
@@ -218,7 +209,7 @@ func TestTheNextLabReplacesWhatAKilledOneLeft(t *testing.T) {
 }
 
 func TestCleanRemovesWhatAKilledLabLeft(t *testing.T) {
-	dir := tempDir(t)
+	dir := testenv.SocketDir(t)
 	left := killed(t, dir)
 	removed, err := Clean(dir)
 	must(t, err)
@@ -229,7 +220,7 @@ func TestCleanRemovesWhatAKilledLabLeft(t *testing.T) {
 }
 
 func TestCleanRemovesNothingElse(t *testing.T) {
-	dir := tempDir(t)
+	dir := testenv.SocketDir(t)
 	precious := filepath.Join(dir, "precious")
 	must(t, os.Mkdir(precious, 0o700))
 	must(t, os.WriteFile(filepath.Join(dir, "lab.lock"), []byte(`{"dir":"`+precious+`"}`), 0o600))
@@ -244,7 +235,7 @@ func TestCleanRemovesNothingElse(t *testing.T) {
 }
 
 func TestTheDirectoryIsTheUsersAlone(t *testing.T) {
-	base := tempDir(t)
+	base := testenv.SocketDir(t)
 	t.Setenv("XDG_RUNTIME_DIR", base)
 	dir, err := Dir()
 	must(t, err)
@@ -257,7 +248,7 @@ func TestTheDirectoryIsTheUsersAlone(t *testing.T) {
 		t.Errorf("one that others may enter: %v", err)
 	}
 	must(t, os.Remove(dir))
-	must(t, os.Symlink(tempDir(t), dir))
+	must(t, os.Symlink(testenv.SocketDir(t), dir))
 	if _, err := Dir(); !errors.Is(err, ErrDir) {
 		t.Errorf("a link: %v", err)
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/internal/redis/libraries"
 	"github.com/sessnode/sessnode/internal/redis/redischeck"
 )
@@ -80,7 +81,7 @@ func TestCheckJudgesRealRedis(t *testing.T) {
 		{fillRedis(499, "'SETEX', i, 600, i"), "-keys 600", exit.OK, `can move`},
 	} {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
-			r := startRealRedis(t, t.TempDir(), "r", "--databases", "20")
+			r := startRealRedis(t, testenv.SocketDir(t), "r", "--databases", "20")
 			r.do(strings.Split("SET sess:"+checkedID+" v EX 600;"+c.commands, ";")...)
 			for range 2 { // The commands of a check must not change the result of the next.
 				code, out, errOut := run(t, append(strings.Fields("check "+c.flags), r.url())...)
@@ -94,7 +95,7 @@ func TestCheckJudgesRealRedis(t *testing.T) {
 
 func TestCheckProposesRules(t *testing.T) {
 	const uuid, sha = "abcdefab-1c2d-4e5f-8a9b-0c1d2e3f4a5b", "da39a3ee5e6b4b0d3255bfef95601890afd80709"
-	r := startRealRedis(t, t.TempDir(), "r")
+	r := startRealRedis(t, testenv.SocketDir(t), "r")
 	for key, want := range map[string]string{
 		"my_app2_database_my_app2_cache:" + checkedID: "off=my_app2_database_my_app2_cache:[0-9a-f]{40},same-id=my_app2_database_my_app2_cache:[^:]{40}",
 		"shop-database-shop-cache-" + checkedID:       "off=shop-database-shop-cache-[0-9a-f]{40},same-id=shop-database-shop-cache-[^:]{40}",
@@ -134,7 +135,7 @@ func TestCheckProposesRules(t *testing.T) {
 }
 
 func TestCheckProposesLibraries(t *testing.T) {
-	r := startRealRedis(t, t.TempDir(), "r")
+	r := startRealRedis(t, testenv.SocketDir(t), "r")
 	for _, c := range []struct {
 		prefix      string
 		randomBytes int
@@ -166,7 +167,7 @@ func TestCheckProposesLibraries(t *testing.T) {
 }
 
 func TestCheckNamesTheGapOfALibrary(t *testing.T) {
-	r := startRealRedis(t, t.TempDir(), "r")
+	r := startRealRedis(t, testenv.SocketDir(t), "r")
 	r.do("SET 0123456789abcdefghijklmnop v EX 1200")
 	_, out, _ := run(t, "check", "-redis-sessions", "roundcube", r.url())
 	if !strings.Contains(out, "NOT protected: "+libraries.Named("roundcube").Gap) {
@@ -175,7 +176,7 @@ func TestCheckNamesTheGapOfALibrary(t *testing.T) {
 }
 
 func TestCheckNamesNoLibraryByItsIDs(t *testing.T) {
-	r := startRealRedis(t, t.TempDir(), "r")
+	r := startRealRedis(t, testenv.SocketDir(t), "r")
 	for call, wantRule := range map[string]string{
 		"'HSET', 'SampleInstance' .. string.format('%08x', i * 7919) .. '-1c2d-4e5f-8a9b-0c1d2e3f4a5b', 'data', 'x'": "pooled=SampleInstance[^:]{36}",
 		"'SETEX', 'gateway-' .. redis.sha1hex(i):sub(1, 32), 9000, 'x'":                                              "pooled=gateway-[0-9a-f]{32}",
@@ -190,7 +191,7 @@ func TestCheckNamesNoLibraryByItsIDs(t *testing.T) {
 }
 
 func TestCheckAsksAboutTheLargestGroupBesideKnownSessions(t *testing.T) {
-	r := startRealRedis(t, t.TempDir(), "r")
+	r := startRealRedis(t, testenv.SocketDir(t), "r")
 	r.do(fillRedis(3, "'SETEX', 'sess:' .. redis.sha1hex(i), 9000, 'x'"))
 	for count := range 5 {
 		r.do(fillRedis(count, "'SETEX', 'visit:' .. i, 60, 'x'"))
@@ -202,7 +203,7 @@ func TestCheckAsksAboutTheLargestGroupBesideKnownSessions(t *testing.T) {
 
 func TestCheckAsksAboutSeveralSites(t *testing.T) {
 	const shops = "-redis-sessions express=shop-*:sess:"
-	r, id := startRealRedis(t, t.TempDir(), "r"), testID(0, 24)
+	r, id := startRealRedis(t, testenv.SocketDir(t), "r"), testID(0, 24)
 	for _, c := range []struct{ commands, flags, want string }{
 		{"SET shop-a:sess:ID v;SET shop-b:sess:ID v", shops, "site=shop-*:sess:"},
 		{"SET shop-a:sess:ID v;SET shop-b:sess:ID v", "", "site=shop-a:sess:,site=shop-b:sess:"},
@@ -220,7 +221,7 @@ func TestCheckAsksAboutSeveralSites(t *testing.T) {
 }
 
 func TestCheckPrintsNoPatternThatCoversAnotherSite(t *testing.T) {
-	r, id := startRealRedis(t, t.TempDir(), "r"), testID(0, 24)
+	r, id := startRealRedis(t, testenv.SocketDir(t), "r"), testID(0, 24)
 	for _, c := range []struct{ prefixes, match, obstacle string }{
 		{"{shop}:sess:", "{shop}:sess:*", ""},
 		{"shop[eu]:sess:", `shop\[eu\]:sess:*`, ""},
@@ -248,7 +249,7 @@ func TestCheckPrintsNoPatternThatCoversOtherKeys(t *testing.T) {
 	const express, uuid = "[-A-Za-z0-9_]{32}", "[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}"
 	const queue, laravel = "RPUSH shop:bull:mail:wait job", "laravel_database_laravel_cache_:"
 	throttle := "SET " + laravel + strings.Repeat("0a", 20) + " 1 EX 60"
-	r, exact := startRealRedis(t, t.TempDir(), "r"), "shop:"+strings.Repeat("[^:]", 32)
+	r, exact := startRealRedis(t, testenv.SocketDir(t), "r"), "shop:"+strings.Repeat("[^:]", 32)
 	for _, c := range []struct{ library, prefix, ids, others, match, sharedWith string }{
 		{"express=shop:", "shop:", express, "SET shop:visits 1 EX 600", "shop:*", ""},
 		{"express=shop:", "shop:", express, "SELECT 1;" + queue + ";SELECT 0", "shop:*", ""},
@@ -287,7 +288,7 @@ func testID(i, randomBytes int) string {
 
 // With this policy and factor, Redis counts each access to a key.
 func TestCheckTouchesNothing(t *testing.T) {
-	r := startRealRedis(t, t.TempDir(), "r", "--maxmemory-policy", "allkeys-lfu", "--lfu-log-factor", "0", "--lfu-decay-time", "0")
+	r := startRealRedis(t, testenv.SocketDir(t), "r", "--maxmemory-policy", "allkeys-lfu", "--lfu-log-factor", "0", "--lfu-decay-time", "0")
 	r.do("SET a 1", "HSET b f 1", "SETRANGE c 3000000 x", "ACL SETUSER reader on >hunter2 ~* +@read +info +select +config|get")
 	accesses := func() string { return r.try("OBJECT FREQ a", "OBJECT FREQ b", "OBJECT FREQ c") }
 	before := accesses()

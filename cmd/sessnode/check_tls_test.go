@@ -34,7 +34,7 @@ func startTLSRedis(t *testing.T, change func(*x509.Certificate), options ...stri
 		}
 	})
 	options = append(options, "--tls-port", port, "--tls-cert-file", r.cert, "--tls-key-file", r.key, "--tls-ca-cert-file", r.caFile)
-	r.realRedis = startRealRedis(t, t.TempDir(), "r", options...)
+	r.realRedis = startRealRedis(t, testenv.SocketDir(t), "r", options...)
 	return r
 }
 

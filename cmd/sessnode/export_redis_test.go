@@ -26,7 +26,7 @@ func TestExportToRedis(t *testing.T) {
 	ours := "127.0.0.1:" + freeTCPPort(t)
 	cluster := startCluster(t, 1, "-slots", "8", "-redis", ours, "-redis-rules", "final=a,lifetime:1h")
 	shop := importTarget{t: t, node: cluster.Founders.Addrs()[0], app: "shop"}
-	old := startRealRedis(t, t.TempDir(), "r")
+	old := startRealRedis(t, testenv.SocketDir(t), "r")
 	old.do("SET a 1", "HSET b theme dark")
 	shop.take(old.url(), exit.OK, "")
 
@@ -67,7 +67,7 @@ func exportToCluster(t *testing.T, shop importTarget) {
 	meet := "PING"
 	for _, slots := range []string{"0 8191", "8192 16383"} {
 		port, bus := freeTCPPort(t), freeTCPPort(t)
-		r := startRealRedis(t, t.TempDir(), "r", "--cluster-enabled", "yes", "--port", port, "--cluster-port", bus)
+		r := startRealRedis(t, testenv.SocketDir(t), "r", "--cluster-enabled", "yes", "--port", port, "--cluster-port", bus)
 		r.do("CLUSTER ADDSLOTSRANGE "+slots, meet)
 		meet = fmt.Sprintf("CLUSTER MEET 127.0.0.1 %s %s", port, bus)
 		primaries = append(primaries, r)

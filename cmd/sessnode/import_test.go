@@ -135,7 +135,7 @@ func TestImportFromRedis(t *testing.T) {
 		"v0.2":     importAfterRelease,
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := startRealRedis(t, t.TempDir(), "r")
+			r := startRealRedis(t, testenv.SocketDir(t), "r")
 			r.do("SET a 1 EX 600", "HSET b field 2")
 			test(t, r, importTarget{t, cluster.Founders.Addrs()[0], fmt.Sprint("app", apps.Add(1)), c})
 		})
@@ -294,7 +294,7 @@ func importPartial(t *testing.T, r *realRedis, to importTarget) {
 	to.has("ab")
 
 	port := freeTCPPort(t)
-	node := startRealRedis(t, t.TempDir(), "r", "--cluster-enabled", "yes", "--cluster-port", port, "--bind", "127.0.0.1")
+	node := startRealRedis(t, testenv.SocketDir(t), "r", "--cluster-enabled", "yes", "--cluster-port", port, "--bind", "127.0.0.1")
 	to.take(node.url(), exit.Config, "?cluster=node")
 	to.app += "-cluster"
 	to.take(node.url()+"?cluster=node", exit.OK, "")
@@ -325,7 +325,7 @@ func importOtherAddress(t *testing.T, r *realRedis, to importTarget) {
 func importAfterFailover(t *testing.T, r *realRedis, to importTarget) {
 	port := freeTCPPort(t)
 	r.do("CONFIG SET bind 127.0.0.1", "CONFIG SET port "+port, "CONFIG SET repl-diskless-sync-delay 0")
-	second := startRealRedis(t, t.TempDir(), "r", "--replicaof", "127.0.0.1", port)
+	second := startRealRedis(t, testenv.SocketDir(t), "r", "--replicaof", "127.0.0.1", port)
 	second.await("INFO replication", "master_link_status:up")
 	to.take("redis://127.0.0.1:"+port, exit.OK, "sessions imported: 2")
 	r.stop()

@@ -37,7 +37,7 @@ func TestMigration(t *testing.T) {
 	t.Parallel()
 	testenv.Slow(t)
 	node := startCluster(t, 1, "-slots", "8").Founders.Addrs()[0]
-	r := startRealRedis(t, t.TempDir(), "r")
+	r := startRealRedis(t, testenv.SocketDir(t), "r")
 	for _, library := range libraries.All {
 		prefixes := usualPrefixes[library.Name]
 		if prefixes == nil {
@@ -103,10 +103,10 @@ func moveThereAndBack(to importTarget, r *realRedis, fill []string, named string
 func refusalsShowNoSecret(to importTarget) {
 	const id, value, password = "Zk3vQ8mW1xT7-N5cR9yL2hJ6_F4sA0pE", "tan-4711", "hunter2"
 	t := to.t
-	source := startRealRedis(t, t.TempDir(), "r")
+	source := startRealRedis(t, testenv.SocketDir(t), "r")
 	source.do("SETEX sess:" + id + " 600 " + value)
 	to.take(source.url(), exit.OK, "")
-	r := startRealRedis(t, t.TempDir(), "r", "--rename-command", "SET", "", "--rename-command", "GET", "", "--rename-command", "AUTH", "")
+	r := startRealRedis(t, testenv.SocketDir(t), "r", "--rename-command", "SET", "", "--rename-command", "GET", "", "--rename-command", "AUTH", "")
 	r.do("SETEX sess:" + id + " 600 " + value)
 	for _, c := range [][]string{
 		{"GET", "import", "-from", r.url()},

@@ -38,7 +38,7 @@ func TestUnreachableMemberIsNoSuccess(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "all.export")
 	for _, test := range []struct{ args, wantOut string }{
 		{"export " + file, "sessions exported: 1"},
-		{"export -to " + startRealRedis(t, t.TempDir(), "r").url(), "keys exported: 0"},
+		{"export -to " + startRealRedis(t, testenv.SocketDir(t), "r").url(), "keys exported: 0"},
 		{"destroy " + id, "is destroyed"},
 		{"events -group audit -delete", ""},
 	} {

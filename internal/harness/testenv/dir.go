@@ -22,3 +22,19 @@ func LogDir(t testing.TB) string {
 	})
 	return dir
 }
+
+// SocketDir returns a new directory whose path is short enough for a Unix socket, and removes it when the test ends. t.TempDir includes the
+// test's name, and macOS allows a socket's path only 103 bytes, of which its temporary directory takes about half.
+func SocketDir(t testing.TB) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "sessnode-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := os.RemoveAll(dir); err != nil {
+			t.Error(err)
+		}
+	})
+	return dir
+}

@@ -22,7 +22,7 @@ type Redis struct {
 // StartRedis runs redis-server until the test ends. The options override the defaults, under which it saves nothing.
 func StartRedis(t testing.TB, options ...string) *Redis {
 	t.Helper()
-	return StartRedisAt(t, "redis-server", filepath.Join(t.TempDir(), "r"), options...)
+	return StartRedisAt(t, "redis-server", filepath.Join(testenv.SocketDir(t), "r"), options...)
 }
 
 // StartRedisAt is StartRedis with a given program and Unix socket. The server's data is in the directory of the socket.
