@@ -130,3 +130,35 @@ func TestCommitThatAnEvictionCompletesSurvivesOnDisk(t *testing.T) {
 		r.wantValue(r.id, "v", "new")
 	}
 }
+
+// A evicts C, which does not hear of that, and saves a commit that B has only in memory. A restarts, and learns the former claim from C while
+// B still runs. B then crashes, and C takes over.
+func TestDiskIsReadIfItsClaimIsNewerThanTheKnownOne(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 2, stores: true, detectsSplits: true, multipleDeaths: true})
+	backup, evicted := r.backups[0], r.backups[1]
+	r.run(time.Second)
+	r.hangDisk(backup.name)
+	r.fate = func(from, to *simNode, m replica.Message) fate {
+		switch m.(type) {
+		case *replica.Heartbeat, *replica.HeartbeatReply:
+			return pass
+		}
+		isBetweenBackups := from == backup && to == evicted || from == evicted && to == backup
+		if from == r.primary && to == evicted || from == backup && !r.primary.up || isBetweenBackups {
+			return drop
+		}
+		return pass
+	}
+	got := r.set(r.primary, "new", replica.DurableAll)
+	r.await("the commit", 5*time.Second, func() bool { return got.given })
+	if got.Status != replica.StatusOK || got.Copies != 2 {
+		t.Fatalf("the commit has the answer %+v", got)
+	}
+	r.run(unsavedFor)
+	r.kill(r.primary.name, 10*time.Millisecond)
+	r.restart(r.primary.name)
+	r.run(700 * time.Millisecond)
+	r.kill(backup.name, 100*time.Millisecond)
+	r.run(5 * time.Second)
+	r.wantValue(r.id, "v", "new")
+}
