@@ -169,7 +169,8 @@ func (s *search) noteEnd(n *simNode) {
 	}
 	for _, f := range s.visitors.sent {
 		mayBeUnsaved := !s.cfg.stores || ranUntil <= f.knownAt+claimSavedWithin
-		f.isTaken = f.isTaken || mayBeUnsaved && n.has(f.fact) && s.holders(f.fact) == 0
+		isCopy := func(name string) bool { return s.nodes[name].has(f.fact) && !s.nodes[name].hasOnlyTried(f.fact) }
+		f.isTaken = f.isTaken || mayBeUnsaved && n.has(f.fact) && !slices.ContainsFunc(s.up(), isCopy)
 	}
 }
 
