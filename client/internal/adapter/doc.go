@@ -2,7 +2,7 @@
 // sessions are kept, and values under tokens that the other library chose.
 //
 // As those libraries expect, the first write of a token creates its session. Once that session is destroyed, further writes to the
-// token fail.
+// token fail. [Users] adds the logins, devices and logouts of package sessions.
 //
-// It owns nothing, and does not deal with cookies or encoding.
+// It does not deal with cookies or encoding.
 package adapter

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/client"
@@ -35,7 +36,11 @@ func ID(token string) string {
 // are unreachable: a library that is told "not found" discards the token, and its logout would then succeed without ending the
 // session.
 func (t Target) Find(ctx context.Context, token string) ([]byte, bool, error) {
-	f, err := t.Look(ctx, ID(token))
+	return valueIn(t.Look(ctx, ID(token)))
+}
+
+// valueIn turns the result of a load into that of [Target.Find].
+func valueIn(f Found, err error) ([]byte, bool, error) {
 	if f.lost {
 		err = client.ErrPartial
 	}
@@ -50,23 +55,32 @@ func (t Target) Find(ctx context.Context, token string) ([]byte, bool, error) {
 // session. Errors: replica.ErrDestroyed after the token was deleted; replica.ErrTooLarge for a value or lifetime beyond
 // the cluster's limits; otherwise those of the store.
 func (t Target) Write(ctx context.Context, token string, value []byte, lifetime time.Duration) error {
-	c := replica.Commit{
-		Key: replica.Key{ID: ID(token)}, Configure: true, Lifetime: lifetime,
-		Changes: []replica.Change{{Name: valueName, Value: bytes.Clone(value)}},
-	}
+	c := updateOf(token, value, lifetime)
 	var err error
 	for range upsertsMax {
 		if err = t.Commit(ctx, c); !errors.Is(err, replica.ErrNotFound) {
 			return err
 		}
-		first := c
-		first.Create = true
-		first.Changes = append(first.Changes[:1:1], replica.Change{Name: tokenName, Value: []byte(token)})
-		if err = t.Commit(ctx, first); !errors.Is(err, replica.ErrExists) {
+		if err = t.Commit(ctx, creationOf(token, c)); !errors.Is(err, replica.ErrExists) {
 			return err
 		}
 	}
 	return err
+}
+
+// updateOf returns the commit that writes a token whose session exists.
+func updateOf(token string, value []byte, lifetime time.Duration) replica.Commit {
+	return replica.Commit{
+		Key: replica.Key{ID: ID(token)}, Configure: true, Lifetime: lifetime,
+		Changes: []replica.Change{{Name: valueName, Value: bytes.Clone(value)}},
+	}
+}
+
+// creationOf turns the result of updateOf into the first write of the token.
+func creationOf(token string, c replica.Commit) replica.Commit {
+	c.Create = true
+	c.Changes = append(slices.Clip(c.Changes), replica.Change{Name: tokenName, Value: []byte(token)})
+	return c
 }
 
 // All returns the values of all live tokens. It loads one session after the other, which does not count as access.

@@ -1,0 +1,103 @@
+package adapter
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Find is [Target.Find] for values whose owner ownerIn reads. It loads as [Users.Look] does. A value that ownerIn cannot read is returned
+// all the same, so that the application can report or replace it.
+func (u *Users) Find(ctx context.Context, token string, ownerIn func(value []byte) (Owner, error)) ([]byte, bool, error) {
+	id := ID(token)
+	var owner Owner
+	f, err := u.Look(ctx, id, func(s *replica.Session) (Owner, bool) {
+		value, _ := s.Get(valueName)
+		var unreadable error
+		owner, unreadable = ownerIn(value)
+		if unreadable != nil {
+			owner = storedOwner(s)
+		}
+		return owner, true
+	})
+	if f.Session != nil {
+		u.recent.set(id, owner)
+	}
+	return valueIn(f, err)
+}
+
+// Write is [Target.Write] for a value that has an owner. It can also fail like [Users.Commit].
+//
+// It compares the owner with the one that this process has last seen under the token, and asks the store only if it remembers none.
+// If that knowledge is outdated, the next [Users.Find] notices it. A conditional commit would notice it at once, but then parallel requests
+// would conflict, and with an idle timeout scs writes in every request.
+func (u *Users) Write(ctx context.Context, token string, value []byte, lifetime time.Duration, owner Owner) error {
+	ctx, release := outlastVisitor(ctx)
+	defer release()
+	id := ID(token)
+	before, isRemembered := u.recent.get(id)
+	var err error
+	for range upsertsMax {
+		c := updateOf(token, value, lifetime)
+		if owner.User != "" {
+			c.Changes = append(c.Changes, replica.Change{Name: model.AttrShownUser, Value: []byte(owner.User)})
+		}
+		if !isRemembered {
+			stored, err := sessions.Peek(ctx, u.target.Store, replica.Key{App: u.target.App, ID: id})
+			if err != nil {
+				return err
+			}
+			if stored == nil {
+				c = creationOf(token, c)
+			}
+			before = storedOwner(stored)
+			u.recent.set(id, before) // If a login fails with an unknown outcome, its repetition must be admitted again.
+		}
+		err = u.Commit(ctx, c, before, owner)
+		if !errors.Is(err, replica.ErrNotFound) && !errors.Is(err, replica.ErrExists) {
+			break
+		}
+		isRemembered = false
+	}
+	if err == nil {
+		u.recent.set(id, owner)
+	}
+	return err
+}
+
+// isWrittenBack reports whether the last [Users.Write] has stored a user whom another request had removed or replaced meanwhile. That was
+// no login, and a logout of the user does not find the session, so it must not be served. A server without the setting does not write
+// model.AttrShownUser, and so its logins do not count as such.
+func isWrittenBack(s *replica.Session) bool {
+	shown, hasShown := model.Find(s, model.AttrShownUser)
+	value, hasValue := model.Find(s, valueName)
+	if !hasShown || !hasValue || s.Attrs[shown].Stamp != s.Attrs[value].Stamp {
+		return false
+	}
+	return hasHadUser(s) && string(s.Attrs[shown].Value) != storedOwner(s).User
+}
+
+var errRevoked = fmt.Errorf("%w: it was logged out from elsewhere while the request ran", replica.ErrDestroyed)
+
+// Delete is [Target.Delete], but fails with replica.ErrDestroyed if a logout of the user, a limit or an operator had ended the token
+// already. A library renews a token by deleting it and writing its value under another, which would bring that session back.
+func (u *Users) Delete(ctx context.Context, token string) error {
+	ctx, release := outlastVisitor(ctx)
+	defer release()
+	if err := u.target.Delete(ctx, token); err != nil {
+		return err
+	}
+	res, err := u.target.Store.Load(ctx, &replica.Load{Key: replica.Key{App: u.target.App, ID: ID(token)}, Peek: true, Deleted: true})
+	switch {
+	case err != nil && !replica.Gone(err):
+		return err
+	case res.Session != nil && model.IsImposed(res.Session.Reason):
+		return errRevoked
+	}
+	return nil
+}
