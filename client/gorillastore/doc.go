@@ -31,6 +31,13 @@
 //
 // To change the session id, for example at login, clear Session.ID before Save. The old id stops working at the same moment.
 //
+// With [Config.UserKey], the store lists a user's devices, logs them out and limits their number. A Save that sets or changes that value is
+// a login, and one that removes it is a logout. A refused login stores nothing, and fails with client.ErrUserLimit or client.ErrUserBlocked.
+// To recognize those errors, call Session.Save, because the function sessions.Save keeps only their text.
+//
+// Every session that has the user counts as a device, whatever its name. If a browser has it in several sessions, keep all but one of them
+// in a second store without UserKey.
+//
 // For github.com/gin-contrib/sessions, the store needs one more method, and a login must clear the id as above. The section on gin in
 // docs/guide/sessions-in-go.md shows both.
 //

@@ -2,10 +2,13 @@ package scsstore
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"time"
 
+	"github.com/alexedwards/scs/v2"
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/client/internal/adapter"
 	"github.com/sessnode/sessnode/replica"
@@ -16,6 +19,16 @@ type Config struct {
 	Store      client.Store
 	App        string             // App is the namespace of the sessions. The default is the store's, or client.AppDefault.
 	Durability replica.Durability // Durability selects the copies that a write waits for. The default is all.
+
+	// UserKey names the value that holds a session's user, and so enables [Store.Devices], [Store.LogOut] and UserLimit. The value must be
+	// a string, a number or an encoding.TextMarshaler, and its text is the user's name. A zero value, such as 0, means no user.
+	UserKey string
+	// LabelKey may name a value that describes the session in [Store.Devices]. Its text is shortened to 256 bytes.
+	LabelKey string
+	// UserLimit applies whenever a session gets a user. By default there is no limit.
+	UserLimit client.UserLimit
+	// Manager is the manager that will use the store, and is required with UserKey. The store reads values with its Codec.
+	Manager *scs.SessionManager
 }
 
 // Build returns a store. The error names an invalid field.
@@ -24,7 +37,14 @@ func (c Config) Build() (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("scsstore: %w", err)
 	}
-	return &Store{target}, nil
+	users, err := target.Users(adapter.UserSettings{HasUserKey: c.UserKey != "", HasLabelKey: c.LabelKey != "", Limit: c.UserLimit})
+	if err != nil {
+		return nil, fmt.Errorf("scsstore: %w", err)
+	}
+	if users != nil && c.Manager == nil {
+		return nil, errors.New("scsstore: UserKey needs Manager, whose codec reads the sessions")
+	}
+	return &Store{target: target, users: users, manager: c.Manager, userKey: c.UserKey, labelKey: c.LabelKey}, nil
 }
 
 // New returns a store with the defaults of [Config]. It panics for a nil store.
@@ -39,24 +59,39 @@ func New(store client.Store) *Store {
 // Store is an scs.Store, scs.CtxStore and scs.IterableStore. It is safe for concurrent use. Methods without a context
 // use the time limit of the client.Store. FindCtx, CommitCtx and DeleteCtx go on if the context of a net/http request is
 // cancelled, so that a visitor who disconnects loses no change and no logout. They still observe its deadline.
-type Store struct{ target adapter.Target }
+type Store struct {
+	target adapter.Target
+
+	users             *adapter.Users // users is nil without Config.UserKey.
+	manager           *scs.SessionManager
+	userKey, labelKey string
+}
 
 // errNoToken is not expected from scs, which gives every session a token before it commits.
 var errNoToken = errors.New("scsstore: commit without a token")
 
-// hashedEmptyToken is the empty token with scs.SessionManager.HashTokenInStore: its SHA-256 in base64url.
-const hashedEmptyToken = "47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU"
+// hashedEmptyToken is what scs passes for the empty token with HashTokenInStore.
+var hashedEmptyToken = hashed("")
+
+// hashed returns a token as scs passes it to its store with scs.SessionManager.HashTokenInStore.
+func hashed(token string) string {
+	sum := sha256.Sum256([]byte(token))
+	return base64.RawURLEncoding.EncodeToString(sum[:])
+}
 
 // lifetimeMin stands for an expiry in the past. Zero would mean the cluster's default.
 const lifetimeMin = time.Millisecond
 
 // FindCtx returns the last committed value of a token. An expired, deleted or unknown token is not found, without an
 // error. Errors: client.ErrPartial if a network partition has cut off its replicas; otherwise those of the store.
-func (s *Store) FindCtx(ctx context.Context, token string) ([]byte, bool, error) {
-	if token == "" {
-		return nil, false, nil
+func (s *Store) FindCtx(ctx context.Context, token string) (b []byte, found bool, err error) {
+	switch {
+	case token == "":
+	case s.users == nil:
+		b, found, err = s.target.Find(ctx, token)
+	default:
+		b, found, err = s.users.Find(ctx, token, s.ownerIn)
 	}
-	b, found, err := s.target.Find(ctx, token)
 	if err != nil {
 		return nil, false, fmt.Errorf("scsstore: find: %w", err)
 	}
@@ -64,26 +99,44 @@ func (s *Store) FindCtx(ctx context.Context, token string) ([]byte, bool, error)
 }
 
 // CommitCtx stores a copy of b under a token until expiry. Errors: replica.ErrDestroyed if the token was deleted;
-// replica.ErrTooLarge if b or the time until expiry exceeds the cluster's limits; otherwise those of the store.
+// replica.ErrTooLarge if b or the time until expiry exceeds the cluster's limits; client.ErrUserLimit or client.ErrUserBlocked if a
+// login is refused; replica.ErrBadRequest if the user is of another type than Config.UserKey allows; otherwise those of the store.
 func (s *Store) CommitCtx(ctx context.Context, token string, b []byte, expiry time.Time) error {
 	if token == "" {
 		return errNoToken
 	}
-	if err := s.target.Write(ctx, token, b, max(time.Until(expiry), lifetimeMin)); err != nil {
+	if err := s.write(ctx, token, b, max(time.Until(expiry), lifetimeMin)); err != nil {
 		return fmt.Errorf("scsstore: commit: %w", err)
 	}
 	return nil
+}
+
+func (s *Store) write(ctx context.Context, token string, b []byte, lifetime time.Duration) error {
+	if s.users == nil {
+		return s.target.Write(ctx, token, b, lifetime)
+	}
+	owner, err := s.ownerIn(b)
+	if err != nil {
+		return err
+	}
+	return s.users.Write(ctx, token, b, lifetime, owner)
 }
 
 // DeleteCtx deletes a token permanently. An unknown token is not an error.
 //
 // scs passes the empty token if it found no session. While a member is unreachable, that fails with client.ErrPartial, because the
 // member may hold the visitor's session.
+//
+// With Config.UserKey, it fails with replica.ErrDestroyed if the session was logged out from elsewhere while the request ran. That stops
+// RenewToken from bringing the session back. Destroy gets the same error, because a store cannot tell the two apart.
 func (s *Store) DeleteCtx(ctx context.Context, token string) (err error) {
-	if token == "" || token == hashedEmptyToken {
+	switch {
+	case token == "", token == hashedEmptyToken:
 		err = s.target.CheckReach(ctx)
-	} else {
+	case s.users == nil:
 		err = s.target.Delete(ctx, token)
+	case ctx.Value(endedKey{}) == nil:
+		err = s.users.Delete(ctx, token)
 	}
 	if err != nil {
 		return fmt.Errorf("scsstore: delete: %w", err)

@@ -1,0 +1,86 @@
+package scsstore
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/client/internal/adapter"
+)
+
+// Devices returns the sessions of a user, beginning with the one that was used last. The session in ctx, if there is one, is marked as
+// current. It fails with errors.ErrUnsupported without Config.UserKey, and otherwise like [client.Manager.Devices].
+func (s *Store) Devices(ctx context.Context, user string) ([]client.Device, error) {
+	devices, err := s.users.Devices(ctx, user, s.callerIn(ctx))
+	if err != nil {
+		return nil, fmt.Errorf("scsstore: list devices: %w", err)
+	}
+	return devices, nil
+}
+
+// EndDevice ends the session of a user that has a handle, and reports whether there was one. A handle of another user ends nothing, so it
+// can be taken straight from a form. The request's own session and the errors are as for [Store.LogOut].
+func (s *Store) EndDevice(ctx context.Context, user, handle string) (bool, error) {
+	found, err := s.users.EndDevice(ctx, user, handle, s.callerIn(ctx))
+	if err != nil {
+		return found, fmt.Errorf("scsstore: end device: %w", err)
+	}
+	return found, nil
+}
+
+// Logout is the argument of [Store.LogOut].
+type Logout struct {
+	User string
+	// Keep spares the session in the context. If the handler has renewed its token and Block is set, call SessionManager.Commit first.
+	Keep bool
+	// Block is for how long afterwards the user's logins fail with client.ErrUserBlocked, at most 24 hours. It also stops a request that
+	// had called RenewToken just before the logout. It replaces an earlier block, unless it is zero.
+	Block time.Duration
+}
+
+// LogOut ends the sessions of a user, and returns their number. If it ends the session in ctx, the request continues as after
+// SessionManager.Destroy. It fails with errors.ErrUnsupported without Config.UserKey, and otherwise like [client.Manager.LogOut].
+// After an error some sessions may remain, and the call can be repeated.
+func (s *Store) LogOut(ctx context.Context, l Logout) (int, error) {
+	ended, err := s.users.LogOut(ctx, l.User, s.callerIn(ctx), l.Keep, l.Block)
+	if err != nil {
+		return ended, fmt.Errorf("scsstore: log out: %w", err)
+	}
+	return ended, nil
+}
+
+// endedKey is the context key that tells [Store.DeleteCtx] that this store has just ended the session.
+type endedKey struct{}
+
+// callerIn returns the session that scs has put into a context, if there is one.
+func (s *Store) callerIn(ctx context.Context) adapter.Caller {
+	if s.users == nil {
+		return adapter.Caller{}
+	}
+	// Token panics outside a request. Load keeps the session of a context that has one, and otherwise adds an empty one without failing.
+	ctx, _ = s.manager.Load(ctx, "")
+	token := s.manager.Token(ctx)
+	if token == "" {
+		return adapter.Caller{}
+	}
+	if s.manager.HashTokenInStore {
+		token = hashed(token)
+	}
+	return adapter.Caller{ID: adapter.ID(token), Ended: func() {
+		_ = s.manager.Destroy(context.WithValue(ctx, endedKey{}, true)) // It fails only if DeleteCtx does, which has nothing to do.
+	}}
+}
+
+// ownerIn returns the user and the label in an encoded session.
+func (s *Store) ownerIn(b []byte) (adapter.Owner, error) {
+	_, values, err := s.manager.Codec.Decode(b)
+	if err != nil {
+		return adapter.Owner{}, fmt.Errorf("decode the session to find its user: %w", err)
+	}
+	var label any
+	if s.labelKey != "" {
+		label = values[s.labelKey]
+	}
+	return adapter.OwnerOf(values[s.userKey], label)
+}
