@@ -3,6 +3,7 @@ module github.com/sessnode/sessnode/client/frameworks
 go 1.26.0
 
 require (
+	github.com/alexedwards/scs/v2 v2.9.0
 	github.com/gin-contrib/sessions v1.0.4
 	github.com/gin-gonic/gin v1.12.0
 	github.com/go-chi/chi/v5 v5.5.0
@@ -12,6 +13,7 @@ require (
 	github.com/labstack/echo/v4 v4.16.6
 	github.com/sessnode/sessnode v0.0.0
 	github.com/sessnode/sessnode/client/gorillastore v0.0.0
+	github.com/sessnode/sessnode/client/scsstore v0.0.0
 	golang.org/x/oauth2 v0.38.0
 )
 
@@ -70,3 +72,5 @@ require (
 replace github.com/sessnode/sessnode => ../..
 
 replace github.com/sessnode/sessnode/client/gorillastore => ../gorillastore
+
+replace github.com/sessnode/sessnode/client/scsstore => ../scsstore
