@@ -164,7 +164,11 @@ func TestAdapterFollowsTheValue(t *testing.T) {
 		b.must(t, server, func(p page) { p.set("user", "bob") })
 		b.expectUser(t, server, "bob")
 		new(tab).logOut(t, server, "bob", false, 0, 1)
-		got := []string{<-events, <-events, <-events}
+		time.Sleep(time.Minute)
+		var got []string
+		for len(events) > 0 {
+			got = append(got, <-events)
+		}
 		slices.Sort(got)
 		if diff := cmp.Diff([]string{"ann logout", "bob logout", "bob revoked"}, got); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)

@@ -1,6 +1,7 @@
 package adapter
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,6 +94,7 @@ func (u *Users) Delete(ctx context.Context, token string) error {
 		return err
 	}
 	res, err := u.target.Store.Load(ctx, &replica.Load{Key: replica.Key{App: u.target.App, ID: ID(token)}, Peek: true, Deleted: true})
+	err = cmp.Or(err, res.Err())
 	switch {
 	case err != nil && !replica.Gone(err):
 		return err
