@@ -127,7 +127,7 @@ func (s *Store) write(ctx context.Context, token string, b []byte, lifetime time
 // scs passes the empty token if it found no session. While a member is unreachable, that fails with client.ErrPartial, because the
 // member may hold the visitor's session.
 //
-// With Config.UserKey, it fails with replica.ErrDestroyed if the session was logged out from elsewhere while the request ran. That stops
+// With Config.UserKey, it fails with replica.ErrDestroyed if a user's token was logged out or renewed while the request ran. That stops
 // RenewToken from bringing the session back. Destroy gets the same error, because a store cannot tell the two apart.
 func (s *Store) DeleteCtx(ctx context.Context, token string) (err error) {
 	switch {

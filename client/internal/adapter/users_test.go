@@ -120,6 +120,32 @@ func TestUserWhoIsWrittenBackIsNotServed(t *testing.T) {
 	}
 }
 
+// Otherwise a thief could hide a session from the logout of its user, by ending it first and renewing it in a slow request.
+func TestTokenOfAUserIsDeletedOnlyOnce(t *testing.T) {
+	for _, c := range []struct {
+		user         string
+		isRemembered bool
+		want         error
+	}{
+		{user: "ann", isRemembered: true, want: replica.ErrDestroyed},
+		{user: "ann", isRemembered: false, want: replica.ErrDestroyed},
+		{user: "", isRemembered: true}, // This is a double click on a login button.
+	} {
+		store := clienttest.NewStore()
+		slow, other := newServer(t, store, client.UserLimit{}), newServer(t, store, client.UserLimit{})
+		other.mustWrite("token", c.user)
+		if c.isRemembered {
+			slow.expect("token", c.user)
+		}
+		if err := errors.Join(other.Delete(t.Context(), "token"), other.Delete(t.Context(), "unknown")); err != nil {
+			t.Fatal(err)
+		}
+		if err := slow.Delete(t.Context(), "token"); !errors.Is(err, c.want) {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
+
 func TestWriteOfAnExpiredSessionIsALogin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t, clienttest.NewStore(), client.UserLimit{Sessions: 1, Refuse: true})

@@ -83,23 +83,30 @@ func isWrittenBack(s *replica.Session) bool {
 	return hasHadUser(s) && string(s.Attrs[shown].Value) != storedOwner(s).User
 }
 
-var errRevoked = fmt.Errorf("%w: it was logged out from elsewhere while the request ran", replica.ErrDestroyed)
+var errEndedElsewhere = fmt.Errorf("%w: it was logged out or renewed from elsewhere while the request ran", replica.ErrDestroyed)
 
-// Delete is [Target.Delete], but fails with replica.ErrDestroyed if a logout of the user, a limit or an operator had ended the token
-// already. A library renews a token by deleting it and writing its value under another, which would bring that session back.
+// Delete is [Target.Delete], but fails with replica.ErrDestroyed if the token had been ended already. A library renews a token by deleting
+// it and writing its value under another, which would bring that session back, even after a logout of its user.
+//
+// The library itself may delete an anonymous token twice, so that a double click on a login button succeeds.
 func (u *Users) Delete(ctx context.Context, token string) error {
 	ctx, release := outlastVisitor(ctx)
 	defer release()
+	id := ID(token)
+	res, loadErr := u.target.Store.Load(ctx, &replica.Load{Key: replica.Key{App: u.target.App, ID: id}, Peek: true, Deleted: true})
+	loadErr = cmp.Or(loadErr, res.Err())
 	if err := u.target.Delete(ctx, token); err != nil {
 		return err
 	}
-	res, err := u.target.Store.Load(ctx, &replica.Load{Key: replica.Key{App: u.target.App, ID: ID(token)}, Peek: true, Deleted: true})
-	err = cmp.Or(err, res.Err())
+	owner, isRemembered := u.recent.get(id)
+	isAnonymous := isRemembered && owner.User == ""
 	switch {
-	case err != nil && !replica.Gone(err):
-		return err
+	case loadErr != nil && !replica.Gone(loadErr):
+		return loadErr
 	case res.Session != nil && model.IsImposed(res.Session.Reason):
-		return errRevoked
+		return errEndedElsewhere
+	case errors.Is(loadErr, replica.ErrDestroyed) && !isAnonymous:
+		return errEndedElsewhere
 	}
 	return nil
 }
