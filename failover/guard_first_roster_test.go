@@ -62,3 +62,26 @@ func TestFirstRosterHasTheClaimsOnDisk(t *testing.T) {
 	w.restart("n1")
 	w.wantValue(id, "n", "new")
 }
+
+// Two newcomers have taken the cluster's id from members that then left, and found the cluster again. Their epochs begin anew, so those say
+// nothing of the copies with which the former members return.
+func TestGuardMergesTheDisksOfAnEarlierFounding(t *testing.T) {
+	w, ids := guarded(t, worldConfig{seed: 1, nodes: 2, stores: true, multipleDeaths: true})
+	cluster := w.nodes["n1"].core.Cluster()
+	for _, name := range []string{"n1", "n2"} {
+		w.leaveAndWait(name)
+	}
+	w.run(3 * time.Second)
+	for _, name := range []string{"n3", "n4"} {
+		w.names = append(w.names, name)
+		w.restart(name)
+		w.nodes[name].core.Belong(w.nodes[name].instant(w.now), cluster)
+	}
+	w.run(3 * time.Second)
+	w.wantAnswer("the newcomers", w.try(read(ids[0]), "n3", "n4"), replica.StatusNotFound, "")
+	w.restartAll([]string{"n1", "n2"})
+	w.run(10 * time.Second)
+	for _, id := range ids {
+		w.wantAnswer("after the return", w.try(read(id), w.names...), replica.StatusOK, "")
+	}
+}

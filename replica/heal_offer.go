@@ -69,7 +69,15 @@ func (s *Slot) endMerge() {
 // isSuperseded reports whether the node is a stale replica whose acknowledged commits are all on the current replicas. Its
 // other commits must not be merged: their clients were told to retry, and the retries may have been refused.
 func (s *Slot) isSuperseded() bool {
-	return s.role == Holder && s.claim.WholeSince != 0 && s.heldUnder.Epoch >= s.claim.WholeSince && slices.Equal(s.heldUnder.Emptied, s.claim.Emptied)
+	isCovered := s.claim.WholeSince != 0 && s.heldUnder.Epoch >= s.claim.WholeSince && slices.Equal(s.heldUnder.Emptied, s.claim.Emptied)
+	return s.role == Holder && isCovered && !s.isOfOtherFounding()
+}
+
+// isOfOtherFounding reports whether the claim lists all terms since the slot was first claimed, and the copy knows none of them. Say that A
+// and B stop, and the newcomers C and D found the cluster again. Their epochs begin anew, and say nothing of the copy on the disk of A.
+func (s *Slot) isOfOtherFounding() bool {
+	isKnown := func(t Turn) bool { return slices.Contains(s.heldUnder.Lineage, t) }
+	return len(s.claim.Lineage) < LineageMax && !slices.ContainsFunc(s.claim.Lineage, isKnown)
 }
 
 // Told reports whether the current primary knows of the node's offer, or there is none.
