@@ -2,6 +2,7 @@ package failover
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -81,5 +82,89 @@ func TestTwoClaimsAtOnce(t *testing.T) {
 	now.Mono += 2 * c.cfg.Lease
 	if !granted(second) {
 		t.Error("the new primary never gets a lease")
+	}
+}
+
+// promiser is a member without a copy of the slot, which has promised it to the backup of a silent primary.
+type promiser struct {
+	core            *Core
+	now             replica.Instant
+	first           replica.Claim
+	primary, backup replica.Boot
+}
+
+func newPromiser(t *testing.T) *promiser {
+	self, primary, backup := replica.Member{Boot: 1, Name: "a"}, replica.Member{Boot: 2, Name: "b"}, replica.Member{Boot: 3, Name: "c"}
+	p := &promiser{now: replica.Instant{Mono: time.Hour}, primary: primary.Boot, backup: backup.Boot}
+	p.first = replica.Claim{Epoch: 1, Primary: p.primary, Backups: []replica.Boot{p.backup}, Seen: 3}
+	p.core = New(Config{Self: self, Slots: 1, Backups: 1, Random: rand.New(rand.NewPCG(1, 1))}, p.now)
+	p.core.Belong(p.now, 1)
+	p.core.SetMembers(p.now, []replica.Member{self, primary, backup})
+	p.receive(p.primary, &replica.Claims{Claims: []replica.Claim{p.first}})
+	if v := p.verdictFor(p.backup); v != replica.Promised {
+		t.Fatalf("the backup is answered %v", v)
+	}
+	return p
+}
+
+func (p *promiser) receive(from replica.Boot, m replica.Message) []replica.Envelope {
+	fx := &replica.Effects{}
+	p.core.Receive(p.now, from, m, fx)
+	return fx.Send
+}
+
+func (p *promiser) verdictFor(candidate replica.Boot) replica.Verdict {
+	sent := p.receive(candidate, &replica.Ask{Round: 1, Slots: []replica.AskedSlot{{Known: p.first}}})
+	return sent[len(sent)-1].Msg.(*replica.Answer).Slots[0].Verdict
+}
+
+// An election can wait for a while after a promise. If the member learns of a higher claim meanwhile, the candidate must not go on without it.
+func TestCandidateLearnsOfAClaimThatFollowsThePromise(t *testing.T) {
+	p := newPromiser(t)
+	late := replica.Claim{Epoch: 17, Primary: p.primary, Seen: 2}
+	sent := p.receive(p.primary, &replica.Claims{Claims: []replica.Claim{late}})
+	tellsCandidate := func(e replica.Envelope) bool {
+		m, isClaims := e.Msg.(*replica.Claims)
+		return isClaims && e.To == p.backup && m.Claims[0].Epoch == late.Epoch
+	}
+	if !slices.ContainsFunc(sent, tellsCandidate) {
+		t.Error("the candidate is not told")
+	}
+}
+
+// Claims share their stream with the log, so a new primary's claim can be held up for longer than a promise holds, while its heartbeats
+// arrive and renew its lease.
+func TestNoOtherPromiseWhileTheCandidatesClaimMayBeOnItsWay(t *testing.T) {
+	promoted := replica.Claim{Epoch: 17, Primary: 3, Seen: 2}
+	for name, c := range map[string]struct {
+		hasClaimed bool
+		silence    time.Duration
+		want       replica.Verdict
+	}{
+		"it has claimed":                   {hasClaimed: true, want: replica.Busy},
+		"it has claimed and fallen silent": {hasClaimed: true, silence: time.Second, want: replica.Promised},
+		"its release was lost":             {want: replica.Promised},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPromiser(t)
+			known := p.first
+			if c.hasClaimed {
+				known = promoted
+			}
+			run := func(d time.Duration, each func()) {
+				for end := p.now.Mono + d; p.now.Mono < end; p.now.Mono += 10 * time.Millisecond {
+					p.core.Tick(p.now, &replica.Effects{})
+					each()
+				}
+			}
+			run(2*p.core.cfg.promiseFor(), func() {
+				p.receive(p.backup, &replica.Heartbeat{Sent: p.now.Mono, Digest: known.Fingerprint()})
+				p.receive(p.backup, &replica.HeartbeatReply{Sent: p.now.Mono, Digest: known.Fingerprint()})
+			})
+			run(c.silence, func() {})
+			if v := p.verdictFor(p.primary); v != c.want {
+				t.Errorf("the former primary is answered %v, want %v", v, c.want)
+			}
+		})
 	}
 }
