@@ -197,7 +197,9 @@ func (w *world) checkNewBackups(n *simNode, slot uint32) {
 	n.copies[slot].checkedUnder = epoch
 	for _, f := range w.currentFacts(slot) {
 		isOwn := f.stamp.Boot == n.self.Boot || w.isIntact(f.commit.Key) && !n.core.IsMerging()
-		if isOwn && n.has(f) {
+		// A new commit, which nobody has been told of, can look like a fact that was lost with the whole slot.
+		isLostWithSlot := f.margin <= 0 && f.stamp.Wall() < n.core.Claim(slot).EmptyAt
+		if isOwn && !isLostWithSlot && n.has(f) {
 			w.checkBackups(n, f)
 		}
 	}
