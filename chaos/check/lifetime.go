@@ -20,10 +20,10 @@ func (s *session) expires() bool {
 	return slices.ContainsFunc(s.ops, func(o *history.Operation) bool { return o.Idle > 0 || o.Lifetime > 0 })
 }
 
-// mayHaveExpired reports whether a session may have expired by a moment. An access that a blackout may have undone does not
-// keep it alive.
+// mayHaveExpired reports whether a session may have expired by a moment. An access that crashes or a blackout may have undone does
+// not keep it alive.
 func (j *Judge) mayHaveExpired(s *session, at time.Duration) bool {
-	return s.expires() && at >= s.livesUntil(func(a *history.Operation) bool { return a.Returned <= at && !j.unsaved(a, at) })
+	return s.expires() && at >= s.livesUntil(func(a *history.Operation) bool { return a.Returned <= at && !j.mayBeLost(a, at) })
 }
 
 // mayEndIn reports whether a side of a partition may have ended a session.
@@ -44,7 +44,7 @@ func (j *Judge) mayExpireIn(s *session, w *window) bool {
 		return false
 	}
 	isShared := func(a *history.Operation) bool {
-		return a.Kind == history.Create || a.Returned < w.from && !j.unsaved(a, w.merged)
+		return a.Kind == history.Create || a.Returned < w.from && !j.mayBeLost(a, w.merged)
 	}
 	return s.livesUntil(isShared)-j.clockError(s, w.merged) <= w.merged && j.mayLiveAt(s, w.from)
 }

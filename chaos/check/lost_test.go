@@ -31,6 +31,16 @@ func TestLost(t *testing.T) {
 		{name: "an empty session is gone", want: Violated, says: "create by c", text: `
 			0-1 c create s ok
 			final 9 n1 s gone=expired`},
+		{name: "a crash has taken the extension of its lifetime", want: OK, text: `
+			0-1 c create s ok life=25 copies=2
+			8-9 c configure s ok life=25 copies=1
+			kill 9.1-12 n2 disk
+			final 30 n1 s gone=expired`},
+		{name: "the extension of its lifetime had a second copy", want: Violated, says: "create by c", text: `
+			0-1 c create s ok life=25 copies=2
+			8-9 c configure s ok life=25 copies=2
+			kill 9.1-12 n2 disk
+			final 30 n1 s gone=expired`},
 		{name: "an empty session is there", want: OK, looked: 1, text: `
 			0-1 c create s ok
 			final 9 n1 s`},
