@@ -37,7 +37,8 @@ func TestVerdicts(t *testing.T) {
 	}{
 		{name: "Express", want: passed},
 		{name: "Go", start: "go run ./examples/login", flags: "-start-timeout 5m", want: passed},
-		{name: "no backups", flags: "-backups 0", wantCode: 1, want: `(?s)\nkill +node-1 +\S+ s +[1-9].*slots opened empty: [1-9]`},
+		// With the usual 30 visitors, the killed node has no lasting login in one run of 500.
+		{name: "no backups", flags: "-backups 0 -visitors 90", wantCode: 1, want: `(?s)\nkill +node-1 +\S+ s +[1-9].*slots opened empty: [1-9]`},
 		{name: "errors as logouts", start: changedExpress("s/^const app = /" + carelessStore + " &/"), schedule: cutOff,
 			wantCode: 1, want: `(?s)\ncut +host / \S+ +\S+ s +[1-9].*The cluster kept these sessions`},
 		{name: "killed requests", flags: "-timeout 3s", schedule: cutOff, wantCode: 1, want: `(?s)logins are kept +undecided.*raise -timeout`},
