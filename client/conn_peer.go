@@ -198,10 +198,12 @@ func (p *peer) responds() bool {
 	return conn != nil && conn.Responds()
 }
 
-// markSuspect makes requests avoid the node for a while. It is no witness meanwhile.
+// markSuspect makes requests avoid the node for a while. It is no witness meanwhile, and another member may replace it as a source of the
+// layout.
 func (p *peer) markSuspect() {
 	p.suspectUntil.Store(int64(p.client.now() + suspectDuration))
 	p.client.reviewLayout()
+	p.client.peers.wake()
 }
 
 // silentSince reports whether no message has arrived since then. A node that sends other replies may just be waiting for a failed backup.

@@ -167,14 +167,17 @@ func (ps *peers) memberAddrs() []string {
 	return addrs
 }
 
-// count returns how many of the addresses are connected, and how many are or have not failed yet.
+// count returns how many of the addresses are connected, and how many respond or are being dialed for the first time. The connection to a
+// host that has failed stays open for seconds, in which the client would not learn who has taken over.
 func (ps *peers) count(addrs []string) (up, expected int) {
 	for _, p := range ps.all() {
 		switch {
 		case !slices.Contains(addrs, p.addr):
 		case p.conn.Load() != nil:
 			up++
-			expected++
+			if p.responds() {
+				expected++
+			}
 		case p.failure() == nil:
 			expected++
 		}
