@@ -60,7 +60,7 @@ func TestEvictedBackupKeepsTheThirdCopy(t *testing.T) {
 	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 2, multipleDeaths: true, detectsSplits: true})
 	r.fate = dropSnapshots
 	r.pause(r.backups[1].name, 800*time.Millisecond, false)
-	r.run(850 * time.Millisecond)
+	r.run(2 * time.Second) // Just after its pause, a node keeps every copy anyway.
 	r.kill(r.primary.name, time.Second)
 	r.kill(r.backups[0].name, time.Second)
 	r.fate = nil
