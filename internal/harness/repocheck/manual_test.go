@@ -76,7 +76,6 @@ func manualBreaches(t *testing.T, tree fs.FS) (breaches []string) {
 	others, _ := fs.Glob(tree, "docs/*.md")
 	top, _ := fs.Glob(tree, "*.md")
 	besideCode, _ := fs.Glob(tree, "chaos/*/*.md")
-	index := read(t, tree, "docs/README.md")
 	for _, page := range slices.Concat(top, others, topics, besideCode) {
 		text := read(t, tree, page)
 		for _, m := range link.FindAllStringSubmatch(fenced.ReplaceAllString(text, ""), -1) {
@@ -85,8 +84,9 @@ func manualBreaches(t *testing.T, tree fs.FS) (breaches []string) {
 			}
 		}
 		belongsInIndex := slices.Contains(topics, page) && !slices.Contains(forwardingPages, page)
-		if belongsInIndex && !strings.Contains(index, "("+strings.TrimPrefix(page, "docs/")) {
-			breaches = append(breaches, page+": not in docs/README.md")
+		index, target := indexOf(page)
+		if belongsInIndex && !strings.Contains(read(t, tree, index), "("+target) {
+			breaches = append(breaches, page+": not in "+index)
 		}
 		isReference := strings.HasPrefix(page, "docs/reference/") || slices.Contains(besideCode, page)
 		if lines := strings.Count(text, "\n"); lines > pageLinesMax && !isReference {
@@ -94,6 +94,15 @@ func manualBreaches(t *testing.T, tree fs.FS) (breaches []string) {
 		}
 	}
 	return breaches
+}
+
+// indexOf returns the page that must list a page of the manual, and the target of its link there.
+func indexOf(page string) (index, target string) {
+	target = strings.TrimPrefix(page, "docs/")
+	if path.Dir(target) == "releases" {
+		return "docs/operations/upgrading.md", "../" + target
+	}
+	return "docs/README.md", target
 }
 
 func brokenLink(t *testing.T, tree fs.FS, page, text, target string) (why string) {
