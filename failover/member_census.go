@@ -9,7 +9,7 @@ import (
 
 func newSide(cfg *Config) side.Side {
 	return side.New(side.Config{
-		MinorityWait: cfg.MinorityWait, LostAfter: cfg.silentMemberLivesFor(), AloneAfter: cfg.RecoverWait,
+		MinorityWait: cfg.MinorityWait, SilentMemberLivesFor: cfg.silentMemberLivesFor(), AloneAfter: cfg.RecoverWait,
 		SuspectAfter: cfg.suspectAfter(), RequestsEndWithin: requestsEndWithin, ReuniteWithin: cfg.reuniteWithin(),
 	})
 }

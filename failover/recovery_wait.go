@@ -17,7 +17,7 @@ import (
 
 // waitForReplicas returns how long from lostSince a slot waits for one of them to return with its sessions.
 func (c *Core) waitForReplicas(now replica.Instant, s *slot) time.Duration {
-	wait, claim := c.cfg.LostAfter, s.claim
+	wait, claim := c.cfg.emptyAfter(), s.claim
 	for _, b := range claim.Replicas() {
 		if c.awaitsStore(b, &claim) {
 			return c.cfg.guardGivesUpAfter()
@@ -66,7 +66,8 @@ func (c *Core) waitLeft(now replica.Instant, s *slot) time.Duration {
 		return 0
 	}
 	wait := c.waitForReplicas(now, s)
-	if wait == c.cfg.LostAfter {
+	expectsReturn := wait > c.cfg.emptyAfter()
+	if !expectsReturn {
 		return 0
 	}
 	return max(s.lostSince+wait-now.Mono, 0)

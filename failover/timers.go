@@ -112,16 +112,20 @@ func (c *Config) leasesEndWithin() time.Duration { return 2 * c.Lease }
 // promisesEndWithin is the silence of a primary by which all members' promises to it have ended.
 func (c *Config) promisesEndWithin() time.Duration { return c.promiseFor() + c.Lease }
 
+// emptyAfter is how long a slot whose replicas have all ended waits before it restarts empty. The code reads Config.LostAfter only here,
+// because the setting lost-after means something else: silentMemberLivesFor.
+func (c *Config) emptyAfter() time.Duration { return c.LostAfter }
+
 // takeOverWithin is the silence of a primary by which a backup that is able to has taken over.
-func (c *Config) takeOverWithin() time.Duration { return c.LostAfter }
+func (c *Config) takeOverWithin() time.Duration { return c.emptyAfter() }
 
 // deferClaimFor is the longest time for which a node keeps to an outranked primary that does not know of the higher claim yet.
-func (c *Config) deferClaimFor() time.Duration { return c.LostAfter }
+func (c *Config) deferClaimFor() time.Duration { return c.emptyAfter() }
 
 // guardGivesUpAfter is how long a slot waits under guard for replicas that are out of reach.
 func (c *Config) guardGivesUpAfter() time.Duration {
 	const forever = 100 * 365 * 24 * time.Hour // forever is still far from an overflow.
-	return max(cmp.Or(c.GiveUpAfter, forever), c.LostAfter)
+	return max(cmp.Or(c.GiveUpAfter, forever), c.emptyAfter())
 }
 
 const (
@@ -137,15 +141,15 @@ const (
 // Bootstrap and missing members
 
 // meetWithin is how long after joining a node expects gossip to have reported the other members, and their claims to have arrived.
-func (c *Config) meetWithin() time.Duration { return c.LostAfter }
+func (c *Config) meetWithin() time.Duration { return c.emptyAfter() }
 
 // silentMemberLivesFor is how long a silent member may be alive, unless the guard policy applies.
 func (c *Config) silentMemberLivesFor() time.Duration {
-	return max(cmp.Or(c.GiveUpAfter, GiveUpAfterDefault), c.LostAfter)
+	return max(cmp.Or(c.GiveUpAfter, GiveUpAfterDefault), c.emptyAfter())
 }
 
 // reuniteWithin is how long two sides take to compare their claims and announce their copies, once gossip has reunited them.
-func (c *Config) reuniteWithin() time.Duration { return 2 * c.LostAfter }
+func (c *Config) reuniteWithin() time.Duration { return 2 * c.emptyAfter() }
 
 const (
 	// voteFor is how long a vote for the founder of a cluster is binding.
@@ -224,7 +228,7 @@ const (
 func (c *Config) clockReadingFor() time.Duration { return 2 * c.suspectAfter() }
 
 // doubtLingersFor is how long expiry stays postponed after the cause has ended, so that returning members can announce their copies.
-func (c *Config) doubtLingersFor() time.Duration { return 2 * max(c.LostAfter, c.Lease) }
+func (c *Config) doubtLingersFor() time.Duration { return 2 * max(c.emptyAfter(), c.Lease) }
 
 // reportDoubtAfter is how long a doubt must have lasted before it is reported. One that a failover causes is over by then.
 func (c *Config) reportDoubtAfter() time.Duration { return 2 * c.doubtLingersFor() }

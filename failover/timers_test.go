@@ -12,7 +12,7 @@ func TestManualShowsTheTimers(t *testing.T) {
 	timers := map[string]time.Duration{
 		"heartbeatEvery": c.heartbeatEvery(), "graceLease": c.graceLease(), "suspectAfter": c.suspectAfter(), "promiseFor": c.promiseFor(),
 		"witnessAfter": c.witnessAfter(), "usefulWithin": c.usefulWithin(), "relayAfter": c.relayAfter(), "transferTimeout": c.transferTimeout(),
-		"reuniteWithin": c.reuniteWithin(), "StuckAfter": c.StuckAfter, "LostAfter": c.LostAfter,
+		"reuniteWithin": c.reuniteWithin(), "StuckAfter": c.StuckAfter, "emptyAfter": c.emptyAfter(),
 	}
 	page, err := os.ReadFile("../docs/internals/failover.md")
 	if err != nil {

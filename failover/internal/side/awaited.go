@@ -7,7 +7,7 @@ import (
 
 // "Not found" logs a visitor out for good, so a node marks that answer as awaited while visitors may have logged in on another side. It still
 // answers, because only the client can tell a login or a logout from any other request. The mark has two causes, and neither lasts longer
-// than Config.LostAfter:
+// than Config.SilentMemberLivesFor:
 //
 //   - The node has become a minority.
 //   - Its clients fell silent together with some members, and now return. Say that A and B are cut off from C and D, and that the load
@@ -16,7 +16,7 @@ import (
 // mark is the state of that mark.
 type mark struct {
 	causedUntil time.Duration // causedUntil is when its causes end, unless members return before that.
-	limit       time.Duration // limit is Config.LostAfter after the later cause began.
+	limit       time.Duration // limit is Config.SilentMemberLivesFor after the later cause began.
 	lingerUntil time.Duration // lingerUntil gives members that have returned the time to announce their copies.
 }
 
@@ -85,12 +85,12 @@ func (s *Side) countDesertion(now time.Duration, c Census) {
 func (s *Side) updateMark(now time.Duration) {
 	next := mark{lingerUntil: s.mark.lingerUntil}
 	if s.outage.isMinority {
-		next.limit = s.outage.since + s.cfg.LostAfter
+		next.limit = s.outage.since + s.cfg.SilentMemberLivesFor
 		next.causedUntil = next.limit
 	}
 	if at := s.clientsReturnAt(now); at != 0 {
-		next.limit = max(next.limit, at+s.cfg.LostAfter)
-		next.causedUntil = max(next.causedUntil, at+min(s.cfg.MinorityWait, s.cfg.LostAfter))
+		next.limit = max(next.limit, at+s.cfg.SilentMemberLivesFor)
+		next.causedUntil = max(next.causedUntil, at+min(s.cfg.MinorityWait, s.cfg.SilentMemberLivesFor))
 	}
 	membersHaveReturned := now < s.mark.causedUntil && next.causedUntil <= now
 	if membersHaveReturned {

@@ -6,8 +6,8 @@ import "time"
 type Config struct {
 	// MinorityWait is how long after its first request a minority takes over. Zero means at once, and turns the mark off.
 	MinorityWait time.Duration
-	// LostAfter is how long a silent member may be alive.
-	LostAfter time.Duration
+	// SilentMemberLivesFor is how long a silent member may be alive.
+	SilentMemberLivesFor time.Duration
 	// AloneAfter is how long a minority of several nodes waits without a request.
 	AloneAfter time.Duration
 	// SuspectAfter is how long a member must be silent before the census says so.

@@ -22,7 +22,7 @@ type node struct {
 
 func newNode(members int, lostAfter time.Duration) *node {
 	cfg := side.Config{
-		MinorityWait: minorityWait, LostAfter: lostAfter, AloneAfter: 2 * time.Minute, SuspectAfter: 500 * time.Millisecond, ReuniteWithin: 3 * time.Second,
+		MinorityWait: minorityWait, SilentMemberLivesFor: lostAfter, AloneAfter: 2 * time.Minute, SuspectAfter: 500 * time.Millisecond, ReuniteWithin: 3 * time.Second,
 		RequestsEndWithin: 5 * time.Second,
 	}
 	return &node{Side: side.New(cfg), now: time.Hour, census: side.Census{Reached: members}}
