@@ -17,7 +17,7 @@ func (c *Core) defersClaim(now replica.Instant, s *slot, from replica.Boot, clai
 	role := s.data.Role()
 	isEmptied := len(claim.Emptied) > len(known.Emptied)
 	switch {
-	case c.guardActive(), known.IsZero():
+	case c.guard.active(), known.IsZero():
 		return false
 	case from == known.Primary, claim.Primary == known.Primary, handedOver(known, claim): // The outranked primary knows of the claim.
 		return false

@@ -8,6 +8,8 @@ import (
 
 // lifecycle is the node's own history: joining, stalling and leaving. Times are Instant.Mono.
 type lifecycle struct {
+	startedAt   time.Duration // startedAt is when New was called.
+	steppedAt   time.Duration // steppedAt is the time of the last Tick or Receive.
 	joinedAt    time.Duration // joinedAt is when the node joined the cluster.
 	stalledAt   time.Duration // stalledAt is when it last resumed after a stall, or zero.
 	isSetAside  bool          // isSetAside means that the members count the node as draining because it is ill.
@@ -38,7 +40,7 @@ func (c *Core) Ready(now replica.Instant) (ready bool, reason string) {
 	if c.ClockOff(c.Self()) {
 		return false, "its clock is off: check NTP"
 	}
-	if why := c.whyNoVoter(now); why != "" {
+	if why := c.guard.whyNoVoter(now); why != "" {
 		return false, why
 	}
 	// A node of the majority refuses only overdue sessions, and the others may be waiting for the same member.
@@ -64,9 +66,9 @@ func (c *Core) Ready(now replica.Instant) (ready bool, reason string) {
 
 // resetAfterStall counts every member's silence from now, because the node could not hear them during its stall. Its leases need no reset:
 // they count from the sending of a heartbeat, on the clock that has shown the stall.
-func (c *Core) resetAfterStall(now replica.Instant) {
-	c.lifecycle.stalledAt = now.Mono
-	for _, p := range c.peers {
+func (ms *membership) resetAfterStall(now replica.Instant) {
+	ms.lifecycle.stalledAt = now.Mono
+	for _, p := range ms.peers {
 		p.heardAt, p.heartbeats.sentAt = now.Mono, 0
 	}
 }

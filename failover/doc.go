@@ -29,6 +29,9 @@
 //
 // # Files
 //
+// Two parts of a Core are types of their own that cannot reach the slots: membership has the failure detector and the leases, and guard
+// counts the quorums of the guard policy.
+//
 //	core*, config*  the Core: dispatch of messages, ticks and scans, per-slot state
 //	timers          every timeout and interval, by name
 //	member*         membership, heartbeats, leases, the failure detector, the census, clock checks, leaving

@@ -18,8 +18,11 @@ import (
 //     served (guard_ballot.go).
 //   - A lost slot is not reopened while one of its replicas may still be running, or may return with its disk (this file).
 
-// guard is the node's state under the guard policy. Times are Instant.Mono.
+// guard is the node's state under the guard policy, and counts its quorums. It knows the members, but no slot, so the rules that need one
+// are methods of Core. Times are Instant.Mono.
 type guard struct {
+	*membership
+
 	roster roster
 
 	isMixed  bool // isMixed means that a live member does not follow the rules.
@@ -38,55 +41,53 @@ func (c *Core) SetMixed(mixed bool) {
 	c.guard.isMixed, c.guard.wasMixed = mixed, c.guard.wasMixed || mixed
 }
 
-// guardActive reports whether the four rules apply. After an upgrade they apply from the first roster on.
-func (c *Core) guardActive() bool {
-	g := &c.guard
-	return c.cfg.Guard && !g.isMixed && (g.roster.version != 0 || !g.wasMixed)
+// active reports whether the four rules apply. After an upgrade they apply from the first roster on.
+func (g *guard) active() bool {
+	return g.cfg.Guard && !g.isMixed && (g.roster.version != 0 || !g.wasMixed)
 }
 
 // MinMembers returns Config.MinMembers while that applies, and otherwise zero.
 func (c *Core) MinMembers() int {
-	if c.cfg.MinMembersUntilRoster && c.guardActive() && c.guard.roster.version != 0 {
+	if c.cfg.MinMembersUntilRoster && c.guard.active() && c.guard.roster.version != 0 {
 		return 0
 	}
 	return c.cfg.MinMembers
 }
 
 // hasMajority reports whether this node is a voter, and holds leases of a quorum.
-func (c *Core) hasMajority(now replica.Instant) bool {
-	g := &c.guard
-	if now.Mono >= g.leasedUntil && now.Mono != g.leaseReadAt && c.isVoter(c.Self()) {
-		g.leasedUntil, g.leaseReadAt = max(g.leasedUntil, c.majorityUntil(now)), now.Mono
+func (g *guard) hasMajority(now replica.Instant) bool {
+	if now.Mono >= g.leasedUntil && now.Mono != g.leaseReadAt && g.isVoter(g.Self()) {
+		g.leasedUntil, g.leaseReadAt = max(g.leasedUntil, g.majorityUntil(now)), now.Mono
 	}
 	return now.Mono < g.leasedUntil
 }
 
 // majorityUntil returns when this node's leases stop covering a quorum; zero if they do not cover one now.
-func (c *Core) majorityUntil(now replica.Instant) time.Duration {
-	ends := []time.Duration{now.Mono + c.cfg.Lease} // The node grants itself a lease.
-	for _, v := range c.guard.roster.voters {
-		if c.holdsLeaseFrom(now, v.Boot) {
-			ends = append(ends, c.peers[v.Boot].lease.heldFrom+c.cfg.Lease)
+func (g *guard) majorityUntil(now replica.Instant) time.Duration {
+	ends := []time.Duration{now.Mono + g.cfg.Lease} // The node grants itself a lease.
+	for _, v := range g.roster.voters {
+		if g.holdsLeaseFrom(now, v.Boot) {
+			ends = append(ends, g.peers[v.Boot].lease.heldFrom+g.cfg.Lease)
 		}
 	}
-	if !c.isQuorum(func(b replica.Boot) bool { return b == c.Self() || c.holdsLeaseFrom(now, b) }) {
+	if !g.isQuorum(func(b replica.Boot) bool { return b == g.Self() || g.holdsLeaseFrom(now, b) }) {
 		return 0
 	}
 	slices.Sort(ends)
-	return ends[max(len(ends)-1-len(c.guard.roster.voters)/2, 0)]
+	return ends[max(len(ends)-1-len(g.roster.voters)/2, 0)]
 }
 
 // reaches reports whether messages pass between this node and an incarnation in both directions.
-func (c *Core) reaches(now replica.Instant, b replica.Boot) bool {
-	if b == c.Self() {
+func (ms *membership) reaches(now replica.Instant, b replica.Boot) bool {
+	if b == ms.Self() {
 		return true
 	}
-	return !c.suspect(now, b) && c.peers[b].member.Name != "" && c.peers[b].unanswered(now) <= c.cfg.suspectAfter()
+	return !ms.suspect(now, b) && ms.peers[b].member.Name != "" && ms.peers[b].unanswered(now) <= ms.cfg.suspectAfter()
 }
 
 // mayHoldCopy reports whether a replica that does not answer may still be running.
-func (c *Core) mayHoldCopy(b replica.Boot) bool {
-	return c.guardActive() && b != c.Self() && c.isVoter(b)
+func (g *guard) mayHoldCopy(b replica.Boot) bool {
+	return g.active() && b != g.Self() && g.isVoter(b)
 }
 
 // awaitsReplica reports whether a slot without a live replica must stay closed for now. answered says which members have
@@ -95,9 +96,9 @@ func (c *Core) mayHoldCopy(b replica.Boot) bool {
 // Suppose that the primary A crashes, its backup B is stopped before it takes over, and A returns. B is no voter any more, but only its disk
 // has the commits of A's last second. So the slot also waits for the disk of every replica.
 func (c *Core) awaitsReplica(now replica.Instant, s *slot, answered func(replica.Boot) bool) bool {
-	isSilent := func(b replica.Boot) bool { return c.mayHoldCopy(b) && !answered(b) }
+	isSilent := func(b replica.Boot) bool { return c.guard.mayHoldCopy(b) && !answered(b) }
 	mayReturn := func(b replica.Boot) bool { return isSilent(b) || c.awaitsStore(b, &s.claim) }
-	mayHaveLeftover := func(v replica.Member) bool { return isSilent(v.Boot) && !c.hasEnded(v) }
+	mayHaveLeftover := func(v replica.Member) bool { return isSilent(v.Boot) && !c.guard.hasEnded(v) }
 	return (slices.ContainsFunc(s.claim.Replicas(), mayReturn) || slices.ContainsFunc(c.guard.roster.voters, mayHaveLeftover)) &&
 		(s.lostSince == 0 || now.Mono-s.lostSince <= c.cfg.guardGivesUpAfter())
 }
@@ -105,16 +106,16 @@ func (c *Core) awaitsReplica(now replica.Instant, s *slot, answered func(replica
 // awaitsStore reports whether the guard policy waits for the disk of a failed replica. It does only if an operator can end that wait by
 // forgetting members by name.
 func (c *Core) awaitsStore(b replica.Boot, claim *replica.Claim) bool {
-	return c.guardActive() && len(c.awaitedStores(b, claim)) > 0
+	return c.guard.active() && len(c.awaitedStores(b, claim)) > 0
 }
 
 // awaitedBy returns the names of the members that a slot without a live replica is waiting for under the guard policy.
 func (c *Core) awaitedBy(now replica.Instant, s *slot) (names []string) {
-	if !c.guardActive() || s.lostSince == 0 || now.Mono-s.lostSince > c.cfg.guardGivesUpAfter() {
+	if !c.guard.active() || s.lostSince == 0 || now.Mono-s.lostSince > c.cfg.guardGivesUpAfter() {
 		return nil
 	}
 	for _, b := range s.claim.Replicas() {
-		if i := c.voterIndex(b); i >= 0 && c.suspect(now, b) && !c.hasEnded(c.guard.roster.voters[i]) {
+		if i := c.guard.voterIndex(b); i >= 0 && c.suspect(now, b) && !c.guard.hasEnded(c.guard.roster.voters[i]) {
 			names = append(names, c.guard.roster.voters[i].Name)
 		} else {
 			names = append(names, c.awaitedStores(b, &s.claim)...)
@@ -125,7 +126,7 @@ func (c *Core) awaitedBy(now replica.Instant, s *slot) (names []string) {
 		return slices.Compact(names)
 	}
 	for _, v := range c.guard.roster.voters { // see awaitsReplica
-		if v.Boot != c.Self() && c.suspect(now, v.Boot) && !c.hasEnded(v) {
+		if v.Boot != c.Self() && c.suspect(now, v.Boot) && !c.guard.hasEnded(v) {
 			names = append(names, v.Name)
 		}
 	}
@@ -135,34 +136,34 @@ func (c *Core) awaitedBy(now replica.Instant, s *slot) (names []string) {
 // absentAtBootstrap returns the members of the node's last run that have not returned. Any of them may be serving behind a network partition,
 // or have the newest copy of a slot on its disk. They count until there is a roster, because a node can learn the cluster's id from a member
 // that ends before it has passed its roster on.
-func (c *Core) absentAtBootstrap() []string {
-	if !c.cfg.Guard || c.guard.roster.version != 0 {
+func (g *guard) absentAtBootstrap() []string {
+	if !g.cfg.Guard || g.roster.version != 0 {
 		return nil
 	}
-	return slices.DeleteFunc(c.remembered(), func(name string) bool { return c.incarnationOf(name) != 0 })
+	return slices.DeleteFunc(g.remembered(), func(name string) bool { return g.incarnationOf(name) != 0 })
 }
 
 // remembered returns the names of the members of the node's last run, in a new slice.
-func (c *Core) remembered() []string {
-	names := slices.Clone(c.cfg.Remembered)
-	if c.cfg.Stored != nil {
-		names = append(names, c.cfg.Stored.View...)
+func (ms *membership) remembered() []string {
+	names := slices.Clone(ms.cfg.Remembered)
+	if ms.cfg.Stored != nil {
+		names = append(names, ms.cfg.Stored.View...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
 }
 
-// guardAllowsBootstrap reports whether the members that have met may bootstrap the cluster, or choose its first roster. now is an Instant.Mono.
-func (c *Core) guardAllowsBootstrap(now time.Duration) bool {
-	absent := len(c.absentAtBootstrap())
-	givesUpOnMinority := absent < c.aliveMembers() && now-c.bootstrap.startedAt > c.cfg.guardGivesUpAfter()
-	return c.aliveMembers() >= c.cfg.MinMembers && (absent == 0 || givesUpOnMinority)
+// allowsBootstrap reports whether the members that have met may bootstrap the cluster, or choose its first roster. now is an Instant.Mono.
+func (g *guard) allowsBootstrap(now time.Duration) bool {
+	absent := len(g.absentAtBootstrap())
+	givesUpOnMinority := absent < g.aliveMembers() && now-g.lifecycle.startedAt > g.cfg.guardGivesUpAfter()
+	return g.aliveMembers() >= g.cfg.MinMembers && (absent == 0 || givesUpOnMinority)
 }
 
 // Refusal returns why this node cannot serve or forward a request, once that has lasted longer than a failover. It returns "" if the request
 // is worth trying. Only the refusals of the guard policy are final for a client.
 func (c *Core) Refusal(now replica.Instant, slot uint32) string {
-	if !c.guardActive() {
+	if !c.guard.active() {
 		return c.whyClosed(now, &c.slots[slot])
 	}
 	if why := c.CutOff(now); why != "" {
@@ -178,46 +179,45 @@ func (c *Core) Refusal(now replica.Instant, slot uint32) string {
 
 // CutOff returns the Refusal of all slots if the node has no majority; otherwise "".
 func (c *Core) CutOff(now replica.Instant) string {
-	if !c.guardActive() {
+	if !c.guard.active() {
 		return ""
 	}
-	if why := c.whyCutOff(now); why != "" {
+	if why := c.guard.whyCutOff(now); why != "" {
 		return "guard: " + why
 	}
 	return ""
 }
 
 // whyCutOff returns "" unless the node has been without a majority for about three leases.
-func (c *Core) whyCutOff(now replica.Instant) string {
-	g := &c.guard
-	since := max(g.leasedUntil, c.lifecycle.stalledAt+c.cfg.Lease, c.lifecycle.joinedAt+c.cfg.Lease, c.bootstrap.startedAt+c.cfg.Lease)
-	if c.hasMajority(now) || now.Mono-since < c.cfg.refuseAfter() || c.lifecycle.leaving {
+func (g *guard) whyCutOff(now replica.Instant) string {
+	since := max(g.leasedUntil, g.lifecycle.stalledAt+g.cfg.Lease, g.lifecycle.joinedAt+g.cfg.Lease, g.lifecycle.startedAt+g.cfg.Lease)
+	if g.hasMajority(now) || now.Mono-since < g.cfg.refuseAfter() || g.lifecycle.leaving {
 		return ""
 	}
-	absent := c.absentAtBootstrap()
-	if g.roster.version == 0 && c.cluster != 0 && len(absent) == 0 {
-		absent = c.missingNames()
+	absent := g.absentAtBootstrap()
+	if g.roster.version == 0 && g.cluster != 0 && len(absent) == 0 {
+		absent = g.missingNames()
 	}
 	if len(absent) > 0 {
 		return fmt.Sprintf("this node waits for the other members of its cluster (%s)", strings.Join(absent, ", "))
 	}
-	if names := c.awaitedRecords(now); len(names) > 0 {
+	if names := g.awaitedRecords(now); len(names) > 0 {
 		return fmt.Sprintf("most voting members have ended, and this node waits to hear what they knew (%s)", strings.Join(names, ", "))
 	}
-	reaches := func(b replica.Boot) bool { return c.reaches(now, b) }
-	if g.roster.version == 0 || c.choosesRoster(reaches) {
+	reaches := func(b replica.Boot) bool { return g.reaches(now, b) }
+	if g.roster.version == 0 || g.choosesRoster(reaches) {
 		return ""
 	}
-	return fmt.Sprintf("this node reaches %d of %d voting members, which is not a majority", c.countVoters(reaches), len(g.roster.voters))
+	return fmt.Sprintf("this node reaches %d of %d voting members, which is not a majority", g.countVoters(reaches), len(g.roster.voters))
 }
 
 // whyNoVoter returns why the node is not ready under the guard policy, or "".
-func (c *Core) whyNoVoter(now replica.Instant) string {
-	if !c.guardActive() {
+func (g *guard) whyNoVoter(now replica.Instant) string {
+	if !g.active() {
 		return ""
 	}
-	why := c.whyCutOff(now)
-	if why == "" && !c.isVoter(c.Self()) {
+	why := g.whyCutOff(now)
+	if why == "" && !g.isVoter(g.Self()) {
 		why = "waits for a majority to admit it as a voter"
 	}
 	return why
@@ -238,16 +238,16 @@ func (c *Core) GuardState(now replica.Instant) (state GuardState) {
 		return state
 	}
 	r := &c.guard.roster
-	state = GuardState{Linearizable: c.guardActive() && r.version != 0, Voters: r.voters, Awaited: c.absentAtBootstrap()}
-	if c.guardActive() {
-		state.CutOff = c.whyCutOff(now)
+	state = GuardState{Linearizable: c.guard.active() && r.version != 0, Voters: r.voters, Awaited: c.guard.absentAtBootstrap()}
+	if c.guard.active() {
+		state.CutOff = c.guard.whyCutOff(now)
 	}
 	for _, v := range r.voters {
-		if c.incarnationOf(v.Name) == 0 && !c.hasEnded(v) {
+		if c.incarnationOf(v.Name) == 0 && !c.guard.hasEnded(v) {
 			state.Awaited = append(state.Awaited, v.Name)
 		}
 	}
-	state.Awaited = append(state.Awaited, c.awaitedRecords(now)...)
+	state.Awaited = append(state.Awaited, c.guard.awaitedRecords(now)...)
 	if r.version == 0 {
 		state.Awaited = append(state.Awaited, c.missingNames()...)
 	}

@@ -58,13 +58,13 @@ func (s *slot) vote(candidate replica.Boot, wanted uint64) (conflict uint64) {
 // isElected reports whether a quorum, this node included, has promised the election's ballot for a slot.
 func (c *Core) isElected(r *election, q *slotElection) bool {
 	own := &c.slots[q.slot].ballot
-	return r.message.Roster != 0 && r.message.Roster == c.votesUnder() && own.promised == r.message.Ballot && own.candidate == c.Self() &&
-		c.isQuorum(func(b replica.Boot) bool { return b == c.Self() || slices.Contains(q.votes, b) })
+	return r.message.Roster != 0 && r.message.Roster == c.guard.votesUnder() && own.promised == r.message.Ballot && own.candidate == c.Self() &&
+		c.guard.isQuorum(func(b replica.Boot) bool { return b == c.Self() || slices.Contains(q.votes, b) })
 }
 
 // mayExtend reports whether this node may issue or offer a claim without an election.
 func (c *Core) mayExtend(s *slot) bool {
-	return !c.guardActive() || !s.data.Withheld() && s.claim.Epoch%termEpochs < extendBelow
+	return !c.guard.active() || !s.data.Withheld() && s.claim.Epoch%termEpochs < extendBelow
 }
 
 // needsBallot reports whether the primary must be elected again: its term has no epochs left, or no quorum has confirmed its claim.
@@ -96,10 +96,10 @@ func (c *Core) askToConfirm(now replica.Instant, fx *replica.Effects) {
 		if version := c.guard.roster.version; s.ballot.roster != version {
 			s.ballot.roster, s.ballot.confirmed, s.ballot.askedAt = version, nil, 0
 		}
-		if c.votesUnder() != 0 && s.confirms(s.claim) {
+		if c.guard.votesUnder() != 0 && s.confirms(s.claim) {
 			c.countConfirmation(slot, c.Self(), fx)
 		}
-		if !c.guardActive() {
+		if !c.guard.active() {
 			s.data.Release(fx)
 		}
 		if s.data.Withheld() && now.Mono-s.ballot.askedAt >= c.cfg.confirmAgainAfter() {
@@ -123,7 +123,7 @@ func (s *slot) confirms(claim replica.Claim) bool {
 
 // answerConfirm lists the claims that this node confirms.
 func (c *Core) answerConfirm(now replica.Instant, from replica.Boot, m *replica.Ask, fx *replica.Effects) {
-	reply := &replica.Answer{Round: confirmRound, Roster: c.votesUnder(), Ballot: m.Ballot}
+	reply := &replica.Answer{Round: confirmRound, Roster: c.guard.votesUnder(), Ballot: m.Ballot}
 	for _, asked := range m.Slots {
 		c.adoptClaim(now, from, asked.Known, fx)
 		if c.slotAt(asked.Slot) != nil && c.slots[asked.Slot].confirms(asked.Known) {
@@ -150,7 +150,7 @@ func (c *Core) countConfirmation(slot uint32, from replica.Boot, fx *replica.Eff
 	if !slices.Contains(s.ballot.confirmed, from) {
 		s.ballot.confirmed = append(s.ballot.confirmed, from)
 	}
-	if c.isQuorum(func(b replica.Boot) bool { return slices.Contains(s.ballot.confirmed, b) }) {
+	if c.guard.isQuorum(func(b replica.Boot) bool { return slices.Contains(s.ballot.confirmed, b) }) {
 		s.data.Release(fx)
 		c.retryLater(slot)
 	}

@@ -22,31 +22,31 @@ func (c *Core) propose(now replica.Instant, voters []replica.Member, fx *replica
 	r := &c.guard.roster
 	reaches := func(b replica.Boot) bool { return c.reaches(now, b) }
 	isIncompleteFirst := r.version == 0 && len(voters) < c.aliveMembers()
-	if !c.choosesRoster(reaches) || isIncompleteFirst {
+	if !c.guard.choosesRoster(reaches) || isIncompleteFirst {
 		return
 	}
 	r.proposeAt = now.Mono + c.jitter(c.cfg.retryAfter())
 	r.proposal = &proposal{Roster: replica.Roster{
-		Step: replica.RosterPrepare, Version: r.version, Ballot: c.nextUnique(r.promised), Next: c.nextUnique(r.version), Voters: voters,
+		Step: replica.RosterPrepare, Version: r.version, Ballot: c.guard.nextUnique(r.promised), Next: c.guard.nextUnique(r.version), Voters: voters,
 	}}
 	c.sendProposal(now, fx)
 }
 
 // nextUnique returns a number above n that no other node picks.
-func (c *Core) nextUnique(n uint64) uint64 { return (n>>32+1)<<32 | uint64(c.cfg.Random.Uint32()) }
+func (g *guard) nextUnique(n uint64) uint64 { return (n>>32+1)<<32 | uint64(g.cfg.Random.Uint32()) }
 
 // choosesRoster reports whether the incarnations for which has is true can choose the next roster. The first roster needs all
 // members.
-func (c *Core) choosesRoster(has func(replica.Boot) bool) bool {
-	if c.guard.roster.version != 0 {
-		return isMajority(c.guard.roster.voters, has) || c.isRemainder(has)
+func (g *guard) choosesRoster(has func(replica.Boot) bool) bool {
+	if g.roster.version != 0 {
+		return isMajority(g.roster.voters, has) || g.isRemainder(has)
 	}
-	return has(c.Self()) && c.seesAllMembers() && !slices.ContainsFunc(c.alive, func(b replica.Boot) bool { return !has(b) })
+	return has(g.Self()) && g.seesAllMembers() && !slices.ContainsFunc(g.alive, func(b replica.Boot) bool { return !has(b) })
 }
 
 // seesAllMembers reports whether no member can be on another side of a network partition, as far as this node knows.
-func (c *Core) seesAllMembers() bool {
-	return c.guardAllowsBootstrap(c.schedule.steppedAt) && len(c.missingNames()) == 0
+func (g *guard) seesAllMembers() bool {
+	return g.allowsBootstrap(g.lifecycle.steppedAt) && len(g.missingNames()) == 0
 }
 
 func (c *Core) sendProposal(now replica.Instant, fx *replica.Effects) {
@@ -75,7 +75,7 @@ func (c *Core) agreeOnRoster(now replica.Instant, from replica.Boot, m *replica.
 			p.prior, p.Next, p.Voters = m.Prior, m.Next, m.Voters
 		}
 		p.agreed = append(p.agreed, from)
-		if c.choosesRoster(p.includes) {
+		if c.guard.choosesRoster(p.includes) {
 			p.Step = replica.RosterAccept
 			p.agreed = nil
 			c.sendProposal(now, fx)
@@ -83,8 +83,8 @@ func (c *Core) agreeOnRoster(now replica.Instant, from replica.Boot, m *replica.
 	case m.Step == replica.RosterAccepted && p.Step == replica.RosterAccept:
 		c.takeRosterState(now, from, m, fx)
 		p.agreed = append(p.agreed, from)
-		if c.choosesRoster(p.includes) {
-			isPartial := r.version != 0 && c.mayLackClaims(p.includes)
+		if c.guard.choosesRoster(p.includes) {
+			isPartial := r.version != 0 && c.guard.mayLackClaims(p.includes)
 			c.installRoster(now, c.Self(), &replica.Roster{Version: p.Next, Voters: p.Voters, Partial: isPartial}, fx)
 			c.sendAll(fx, c.rosterState(replica.RosterState))
 		}
@@ -97,13 +97,13 @@ func (p *proposal) includes(b replica.Boot) bool { return slices.Contains(p.agre
 // answerProposal is the acceptor's part. It returns nil if there is no answer.
 func (c *Core) answerProposal(now replica.Instant, m *replica.Roster) *replica.Roster {
 	r := &c.guard.roster
-	if r.version == 0 && !c.seesAllMembers() {
+	if r.version == 0 && !c.guard.seesAllMembers() {
 		return nil
 	}
 	r.promised = max(r.promised, m.Ballot)
 	if m.Step == replica.RosterAccept && m.Ballot == r.promised {
 		r.accepted = m
-		if r.version == 0 && c.guardActive() { // A node that took the cluster's id from gossip has missed the bootstrap.
+		if r.version == 0 && c.guard.active() { // A node that took the cluster's id from gossip has missed the bootstrap.
 			c.loadStoredClaims(now)
 		}
 		reply := c.rosterState(replica.RosterAccepted)

@@ -18,22 +18,22 @@ func (c *Core) Resign() { c.lifecycle.resigning = true }
 // Resigned reports whether the voters that stay have a majority without this node and know it, or whether the node cannot give them one.
 func (c *Core) Resigned(now replica.Instant) bool {
 	r := &c.guard.roster
-	if !c.guardActive() || !c.isQuorum(func(b replica.Boot) bool { return c.reaches(now, b) }) {
+	if !c.guard.active() || !c.guard.isQuorum(func(b replica.Boot) bool { return c.reaches(now, b) }) {
 		return true
 	}
 	isBehind := func(v replica.Member) bool {
-		return c.staysVoter(now, v.Boot) && c.peers[v.Boot].rosterVersion < r.version
+		return c.guard.staysVoter(now, v.Boot) && c.peers[v.Boot].rosterVersion < r.version
 	}
-	return c.heirOf(now, r.voters).Boot == 0 && !slices.ContainsFunc(r.voters, isBehind)
+	return c.guard.heirOf(now, r.voters).Boot == 0 && !slices.ContainsFunc(r.voters, isBehind)
 }
 
 // heirOf returns the voter that must get extra votes before this node leaves. It is zero if none need be given, or none can.
-func (c *Core) heirOf(now replica.Instant, voters []replica.Member) replica.Member {
-	if !c.lifecycle.resigning || c.reachesAll(now, voters) || c.stayingHaveMajority(now, voters) {
+func (g *guard) heirOf(now replica.Instant, voters []replica.Member) replica.Member {
+	if !g.lifecycle.resigning || g.reachesAll(now, voters) || g.stayingHaveMajority(now, voters) {
 		return replica.Member{}
 	}
 	for _, v := range voters {
-		if c.staysVoter(now, v.Boot) {
+		if g.staysVoter(now, v.Boot) {
 			return v
 		}
 	}
@@ -41,16 +41,16 @@ func (c *Core) heirOf(now replica.Instant, voters []replica.Member) replica.Memb
 }
 
 // withVotesFor adds the fewest votes for heir with which the voters that stay have a majority.
-func (c *Core) withVotesFor(now replica.Instant, heir replica.Member, voters []replica.Member) []replica.Member {
-	for !c.stayingHaveMajority(now, voters) {
+func (g *guard) withVotesFor(now replica.Instant, heir replica.Member, voters []replica.Member) []replica.Member {
+	for !g.stayingHaveMajority(now, voters) {
 		voters = append(voters, heir)
 	}
 	return voters
 }
 
 // withoutSpareVotes removes the extra votes without which the voters that answer still have a majority.
-func (c *Core) withoutSpareVotes(now replica.Instant, voters []replica.Member) []replica.Member {
-	answers := func(b replica.Boot) bool { return c.reaches(now, b) }
+func (g *guard) withoutSpareVotes(now replica.Instant, voters []replica.Member) []replica.Member {
+	answers := func(b replica.Boot) bool { return g.reaches(now, b) }
 	for i := len(voters) - 1; i > 0; i-- {
 		if !slices.Contains(voters[:i], voters[i]) {
 			continue
@@ -64,15 +64,15 @@ func (c *Core) withoutSpareVotes(now replica.Instant, voters []replica.Member) [
 }
 
 // reachesAll reports whether every voter answers or has ended. They are then a quorum however few they are.
-func (c *Core) reachesAll(now replica.Instant, voters []replica.Member) bool {
-	return c.isAllButEnded(voters, func(b replica.Boot) bool { return c.reaches(now, b) })
+func (g *guard) reachesAll(now replica.Instant, voters []replica.Member) bool {
+	return g.isAllButEnded(voters, func(b replica.Boot) bool { return g.reaches(now, b) })
 }
 
-func (c *Core) stayingHaveMajority(now replica.Instant, voters []replica.Member) bool {
-	return isMajority(voters, func(b replica.Boot) bool { return c.staysVoter(now, b) })
+func (g *guard) stayingHaveMajority(now replica.Instant, voters []replica.Member) bool {
+	return isMajority(voters, func(b replica.Boot) bool { return g.staysVoter(now, b) })
 }
 
 // staysVoter reports whether a voter answers, and is not known to be on its way out.
-func (c *Core) staysVoter(now replica.Instant, b replica.Boot) bool {
-	return b != c.Self() && c.reaches(now, b) && !c.drains(b)
+func (g *guard) staysVoter(now replica.Instant, b replica.Boot) bool {
+	return b != g.Self() && g.reaches(now, b) && !g.drains(b)
 }

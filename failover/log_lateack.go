@@ -19,7 +19,7 @@ type lateAcks struct {
 func (c *Core) postponeAck(slot uint32) {
 	s, late := &c.slots[slot], &c.deferred.lateAcks
 	if s.ackSince == 0 {
-		s.ackSince = c.schedule.steppedAt
+		s.ackSince = c.lifecycle.steppedAt
 	}
 	if s.ackWaits {
 		return
@@ -69,7 +69,7 @@ func (c *Core) sendAcksTo(to replica.Boot, fx *replica.Effects) {
 func (c *Core) flushAck(slot uint32, fx *replica.Effects) {
 	s, waited := &c.slots[slot], time.Duration(0)
 	if s.ackSince != 0 {
-		waited, s.ackSince = c.schedule.steppedAt-s.ackSince, 0
+		waited, s.ackSince = c.lifecycle.steppedAt-s.ackSince, 0
 	}
 	s.data.FlushLateAck(waited, fx)
 }

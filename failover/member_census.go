@@ -51,4 +51,6 @@ func (c *Core) Asked(now replica.Instant, m *replica.Request) {
 func isVisitors(m *replica.Request) bool { return m.List == nil && (m.Load == nil || !m.Load.Probe) }
 
 // SitsOut reports whether the node holds no elections, because it is in a minority that visitors have not needed for long enough.
-func (c *Core) SitsOut(now replica.Instant) bool { return !c.guardActive() && c.side.SitsOut(now.Mono) }
+func (c *Core) SitsOut(now replica.Instant) bool {
+	return !c.guard.active() && c.side.SitsOut(now.Mono)
+}

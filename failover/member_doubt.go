@@ -54,7 +54,7 @@ func (c *Core) doubtAfterStall(now replica.Instant) {
 			continue
 		}
 		m := unheardMember{postponeUntil: now.Mono + doubtMax}
-		if p.unanswered(before) <= c.cfg.suspectAfter() && !c.guardActive() { // Under guard a deposed node commits nothing.
+		if p.unanswered(before) <= c.cfg.suspectAfter() && !c.guard.active() { // Under guard a deposed node commits nothing.
 			m.refuseUntil = now.Mono + refuseMax
 		}
 		c.doubts.unheard[b] = m
@@ -67,7 +67,9 @@ func (p *peer) mayHaveNewerCopy() bool {
 	return !p.left && (!p.portRefused || p.member.Store) && (p.alive || p.droppedAt != 0)
 }
 
-func (c *Core) hasRestarted(p *peer) bool { return !p.alive && c.incarnationOf(p.member.Name) != 0 }
+func (ms *membership) hasRestarted(p *peer) bool {
+	return !p.alive && ms.incarnationOf(p.member.Name) != 0
+}
 
 // tickDoubt tells the slots whether the node is in doubt.
 func (c *Core) tickDoubt(now replica.Instant, census side.Census, fx *replica.Effects) {

@@ -58,8 +58,8 @@ func (c *Core) initiatesHeartbeats(now replica.Instant, b replica.Boot) bool {
 }
 
 // sendFirst sends a new heartbeat, as opposed to a repeat.
-func (c *Core) sendFirst(now replica.Instant, to replica.Boot, m *replica.Heartbeat, fx *replica.Effects) {
-	h := &c.peers[to].heartbeats
+func (ms *membership) sendFirst(now replica.Instant, to replica.Boot, m *replica.Heartbeat, fx *replica.Effects) {
+	h := &ms.peers[to].heartbeats
 	if h.answered < h.sentAt {
 		h.lostAt = now.Mono
 	}
@@ -75,12 +75,12 @@ const never = time.Duration(math.MaxInt64)
 
 // repeatAt returns when an unanswered heartbeat is repeated. It or its reply may be lost, and the lease must not expire
 // before the next regular one. A peer with a long round trip gets more time.
-func (c *Core) repeatAt(p *peer) time.Duration {
+func (ms *membership) repeatAt(p *peer) time.Duration {
 	h := &p.heartbeats
 	if h.answered >= h.sentAt || h.repeats == repeatsMax {
 		return never
 	}
-	return h.sentAt + time.Duration(h.repeats+1)*max(c.cfg.repeatAfter(), 2*p.clock.reading.roundTrip)
+	return h.sentAt + time.Duration(h.repeats+1)*max(ms.cfg.repeatAfter(), 2*p.clock.reading.roundTrip)
 }
 
 // planRepeats schedules the next repeat. Call it after heartbeats were sent or answered. An idle node has no other ticks, and
@@ -107,7 +107,7 @@ func (c *Core) receiveHeartbeat(now replica.Instant, machineWall int64, from rep
 	if p == nil || c.cluster == 0 || c.lifecycle.leaving {
 		return
 	}
-	grant := !c.promisedAgainst(now, from) && (c.guard.roster.version == 0 || c.mayGetCopy(from))
+	grant := !c.promisedAgainst(now, from) && (c.guard.roster.version == 0 || c.guard.mayGetCopy(from))
 	if grant {
 		p.lease.grantedAt = now.Mono
 	}
@@ -183,8 +183,8 @@ func (c *Core) compareClaims(now replica.Instant, from replica.Boot, digest uint
 }
 
 // wantClaims asks a member for all its claims, unless its last such answer may still be on its way.
-func (c *Core) wantClaims(now replica.Instant, from replica.Boot, fx *replica.Effects) {
-	p := c.peers[from]
+func (ms *membership) wantClaims(now replica.Instant, from replica.Boot, fx *replica.Effects) {
+	p := ms.peers[from]
 	if p.hasAnsweredSince(p.claims.wantedAt) || now.Mono-p.claims.wantedAt > compareAtLatest {
 		p.claims.wantedAt = now.Mono
 		send(fx, from, &replica.ClaimsWanted{})

@@ -24,15 +24,15 @@ func (c *Core) holdsLease(now replica.Instant, claim replica.Claim) bool {
 			return false
 		}
 	}
-	if c.guardActive() {
-		return c.hasMajority(now)
+	if c.guard.active() {
+		return c.guard.hasMajority(now)
 	}
 	return len(claim.Backups) > 0 || now.Mono < c.fencing.unbackedUntil || c.alone(now)
 }
 
-func (c *Core) holdsLeaseFrom(now replica.Instant, b replica.Boot) bool {
-	p := c.peers[b]
-	return p != nil && p.lease.heldFrom != 0 && now.Mono < p.lease.heldFrom+c.cfg.Lease
+func (ms *membership) holdsLeaseFrom(now replica.Instant, b replica.Boot) bool {
+	p := ms.peers[b]
+	return p != nil && p.lease.heldFrom != 0 && now.Mono < p.lease.heldFrom+ms.cfg.Lease
 }
 
 // alone reports whether gossip knows no other member but bystanders, so that this node serves by itself. After a stall it trusts that only
@@ -71,9 +71,9 @@ func (c *Core) renewUnbackedLease(now replica.Instant, grantor *peer) {
 
 // mayHoldLease reports whether a lease that this node granted to b may still hold, however slow b's clock runs
 // within graceLease.
-func (c *Core) mayHoldLease(now replica.Instant, b replica.Boot) bool {
-	p := c.peers[b]
-	return p != nil && p.lease.grantedAt != 0 && now.Mono-p.lease.grantedAt <= c.cfg.graceLease()
+func (ms *membership) mayHoldLease(now replica.Instant, b replica.Boot) bool {
+	p := ms.peers[b]
+	return p != nil && p.lease.grantedAt != 0 && now.Mono-p.lease.grantedAt <= ms.cfg.graceLease()
 }
 
 // promisedAgainst reports whether a slot whose primary is b is promised to another candidate, or may still be served by a

@@ -11,11 +11,11 @@ import (
 // slots for as long as the link is slow, although a link that is cut stops none.
 
 // noteRoundTrip records whether an answer came too late to continue the lease of the heartbeat before.
-func (c *Core) noteRoundTrip(now replica.Instant, p *peer, roundTrip time.Duration) {
+func (ms *membership) noteRoundTrip(now replica.Instant, p *peer, roundTrip time.Duration) {
 	h := &p.heartbeats
 	h.wasSlowBefore = h.slowSince != 0
 	switch {
-	case roundTrip <= c.cfg.usefulWithin():
+	case roundTrip <= ms.cfg.usefulWithin():
 		h.slowSince = 0
 	case h.slowSince == 0:
 		h.slowSince = now.Mono
@@ -24,8 +24,8 @@ func (c *Core) noteRoundTrip(now replica.Instant, p *peer, roundTrip time.Durati
 
 // AnswersLate reports whether the last two answers of an incarnation have both come too late to continue its lease. One alone delays requests
 // only for a moment.
-func (c *Core) AnswersLate(b replica.Boot) bool {
-	p := c.peers[b]
+func (ms *membership) AnswersLate(b replica.Boot) bool {
+	p := ms.peers[b]
 	return p != nil && p.heartbeats.slowSince != 0 && p.heartbeats.wasSlowBefore
 }
 
@@ -38,8 +38,8 @@ func (p *peer) slowFor() time.Duration {
 }
 
 // grantsTooLate reports whether a member grants this node leases, but only such as are of no use.
-func (c *Core) grantsTooLate(now replica.Instant, b replica.Boot) bool {
-	p, limit := c.peers[b], c.cfg.slowMemberAfter()
+func (ms *membership) grantsTooLate(now replica.Instant, b replica.Boot) bool {
+	p, limit := ms.peers[b], ms.cfg.slowMemberAfter()
 	return p.slowFor() > limit && p.lease.heldFrom != 0 && now.Mono-p.lease.heldFrom < limit
 }
 
@@ -51,7 +51,7 @@ func (c *Core) isBystander(now replica.Instant, b replica.Boot) bool {
 
 // isBehindSlowLink reports whether a member is the only slow one of several, so that this node keeps its slots away from it, as if their
 // link were cut. If more are slow, this node or its zone may be the ill one, and must not collect all copies.
-func (c *Core) isBehindSlowLink(b replica.Boot) bool {
-	isSlowToo := func(other replica.Boot) bool { return other != b && c.peers[other].heartbeats.slowSince != 0 }
-	return c.peers[b].slowFor() > slowLinkAfter && len(c.alive) > 1 && !slices.ContainsFunc(c.alive, isSlowToo)
+func (ms *membership) isBehindSlowLink(b replica.Boot) bool {
+	isSlowToo := func(other replica.Boot) bool { return other != b && ms.peers[other].heartbeats.slowSince != 0 }
+	return ms.peers[b].slowFor() > slowLinkAfter && len(ms.alive) > 1 && !slices.ContainsFunc(ms.alive, isSlowToo)
 }

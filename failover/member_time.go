@@ -108,10 +108,10 @@ func (c *Core) changeTime(now replica.Instant, jump time.Duration) {
 }
 
 // earliestClock returns the earliest machine clock that is not behind the timestamps on this node's disk, or else the latest one.
-func (c *Core) earliestClock(machine replica.Instant, readings []reading) time.Duration {
+func (ms *membership) earliestClock(machine replica.Instant, readings []reading) time.Duration {
 	saved, all := replica.Instant{Mono: machine.Mono}, []time.Duration{clockOffset(machine)}
-	if c.cfg.Stored != nil {
-		for _, held := range c.cfg.Stored.Copies {
+	if ms.cfg.Stored != nil {
+		for _, held := range ms.cfg.Stored.Copies {
 			saved.Wall = max(saved.Wall, held.Newest.Wall())
 		}
 	}

@@ -109,11 +109,11 @@ func (c *Core) chooseWatched(now replica.Instant) {
 
 // setWatchMode changes how a peer is watched. Expected silence does not count against it: it gets as long to reply as after
 // an idle heartbeat.
-func (c *Core) setWatchMode(now replica.Instant, p *peer, want watchMode) {
+func (ms *membership) setWatchMode(now replica.Instant, p *peer, want watchMode) {
 	if p.watchMode == want {
 		return
 	}
-	excused := now.Mono - c.cfg.idleHeartbeatEvery()
+	excused := now.Mono - ms.cfg.idleHeartbeatEvery()
 	if p.watchMode == unwatched {
 		p.heardAt = max(p.heardAt, excused)
 	}

@@ -49,7 +49,7 @@ func (c *Core) tickAbsence(now replica.Instant, fx *replica.Effects) {
 	}
 	mayReturn := func(b replica.Boot) bool { return c.peers[b].mayHaveNewerCopy() && !c.hasRestarted(c.peers[b]) }
 	switch {
-	case c.guardActive() || slices.ContainsFunc(a.others, canTell):
+	case c.guard.active() || slices.ContainsFunc(a.others, canTell):
 		a.others = nil
 	case len(a.others) > 0 && !slices.ContainsFunc(a.others, mayReturn):
 		c.reportAbsence(now, fx)

@@ -30,12 +30,12 @@ func (c *Core) preferredReplicas(slot uint32) (preferred []replica.Boot, mine bo
 }
 
 // incarnationOf returns the live incarnation of a member's name, or zero.
-func (c *Core) incarnationOf(name string) replica.Boot {
-	if name == c.cfg.Self.Name {
-		return c.Self()
+func (ms *membership) incarnationOf(name string) replica.Boot {
+	if name == ms.cfg.Self.Name {
+		return ms.Self()
 	}
-	for _, b := range c.alive {
-		if c.peers[b].member.Name == name {
+	for _, b := range ms.alive {
+		if ms.peers[b].member.Name == name {
 			return b
 		}
 	}

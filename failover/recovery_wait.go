@@ -25,7 +25,7 @@ func (c *Core) waitForReplicas(now replica.Instant, s *slot) time.Duration {
 		if c.expectedBack(b, &claim) {
 			wait = max(wait, c.cfg.RecoverWait)
 		}
-		if !c.guardActive() && c.isOnlySilent(now, b) {
+		if !c.guard.active() && c.isOnlySilent(now, b) {
 			wait = max(wait, c.peers[b].heardAt+c.cfg.silentMemberLivesFor()-s.lostSince)
 		}
 	}
@@ -62,7 +62,7 @@ func (c *Core) waitsAgain(now replica.Instant, s *slot, q *slotElection) bool {
 // waitLeft returns for how much longer a slot expects a replica to return, or zero. Elections ask every member for that, because a node that
 // has joined after the replicas fell silent does not know them. Under guard the roster tells it.
 func (c *Core) waitLeft(now replica.Instant, s *slot) time.Duration {
-	if s.lostSince == 0 || c.guardActive() {
+	if s.lostSince == 0 || c.guard.active() {
 		return 0
 	}
 	wait := c.waitForReplicas(now, s)

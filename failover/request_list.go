@@ -62,5 +62,5 @@ func (c *Core) Served(now replica.Instant, slot uint32) (data *replica.Slot, par
 	if c.serving(now, slot) != replica.StatusOK || data.Reuniting() {
 		return nil, false
 	}
-	return data, c.missing.any.holds(now.Mono) && !c.guardActive() && c.isPartial(now, slot)
+	return data, c.missing.any.holds(now.Mono) && !c.guard.active() && c.isPartial(now, slot)
 }

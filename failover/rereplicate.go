@@ -17,7 +17,7 @@ func (c *Core) backupsWanted() int { return min(c.cfg.Backups, c.countTakers()) 
 func (c *Core) rereplicateAction(now replica.Instant, v view, gone func(replica.Boot) bool) (action, blocker) {
 	a := action{slot: v.slot, purpose: rereplicate, cause: forCopy}
 	fit := func(b replica.Boot) bool {
-		return b != c.Self() && !v.claim.Holds(b) && !slices.Contains(v.learners, b) && !gone(b) && !c.drains(b) && c.mayGetCopy(b)
+		return b != c.Self() && !v.claim.Holds(b) && !slices.Contains(v.learners, b) && !gone(b) && !c.drains(b) && c.guard.mayGetCopy(b)
 	}
 	waits := now.Mono-c.slots[v.slot].placement.underReplicatedSince < c.cfg.transferTimeout()
 	if waits && c.ringHasFailedMember(gone) {
