@@ -22,8 +22,8 @@ func checkCommand(std *display.Streams) *ffcli.Command {
 	var planned node.Config
 	flags.StringVar(&source.URL, "from", "", "`URL` of the Redis server, if it is not the argument: redis://[USER@]HOST:6379, rediss:// for TLS, unix:///PATH")
 	flags.StringVar(&source.PasswordFile, "from-password-file", "", "`FILE` with the password of that server; or put it into the URL and pass that in SESSNODE_FROM")
-	flags.Var(source.Rules.Libraries(), "redis-sessions", "session `LIBRARIES` that the nodes will name; see 'sessnode serve -h'")
-	flags.Var(&source.Rules, "redis-rules", "`RULES` that the nodes will have; see 'sessnode serve -h'")
+	flags.Var(source.Rules.Libraries(), "redis-sessions", "session `LIBRARIES` that the nodes will name; see 'sessnode help serve'")
+	flags.Var(&source.Rules, "redis-rules", "`RULES` that the nodes will have; see 'sessnode help serve'")
 	flags.Var(flagvalue.Limits(&planned), "limits", "`LIMITS` that the nodes will have, such as lifetime=365d,session=512KiB")
 	flags.IntVar(&options.KeysMax, "keys", 1_000_000, "examine at most `N` keys")
 	flags.IntVar(&options.KeysPerSecond, "rate", 10_000, "examine at most `N` keys per second")

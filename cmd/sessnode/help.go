@@ -56,6 +56,14 @@ func helpCommand(std *display.Streams, root *ffcli.Command) *ffcli.Command {
 	}
 }
 
+// briefHelpText returns what -h prints for command c. That is its whole help, except for serve, which has too many flags for one screen.
+func briefHelpText(root, c *ffcli.Command) string {
+	if c.Name == "serve" {
+		return serveSummary
+	}
+	return helpText(root, c)
+}
+
 // helpText returns the help of command c. The help of root and chaos lists the commands by task, and that of serve its flags.
 func helpText(root, c *ffcli.Command) string {
 	if c.Name == "serve" {

@@ -3,6 +3,7 @@ package main
 import (
 	"flag"
 	"fmt"
+	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -83,17 +84,55 @@ func TestServeHelpHasEachFlagInOneGroup(t *testing.T) {
 	}
 }
 
+func TestServeSummaryFitsOnAScreen(t *testing.T) {
+	const columns, rows = 80, 23 // The prompt takes the last line.
+	lines := slices.Collect(strings.Lines(serveSummary))
+	if len(lines) > rows {
+		t.Errorf("the summary has %d lines, want at most %d", len(lines), rows)
+	}
+	var listed []string
+	for _, line := range lines {
+		if utf8.RuneCountInString(line) > columns {
+			t.Errorf("the line does not fit in %d columns: %s", columns, line)
+		}
+		if explanation, isFlag := strings.CutPrefix(line, "  -"); isFlag {
+			listed = append(listed, strings.Fields(explanation)[0])
+		}
+	}
+	if usual := serve.FlagGroups[0].Names; !slices.Equal(listed, usual) {
+		t.Errorf("the summary lists %v, want %v", listed, usual)
+	}
+}
+
+func TestExamplesOfRulesAreValid(t *testing.T) {
+	usage := serveCommand(new(display.Streams)).FlagSet.Lookup("redis-rules").Usage
+	examples := regexp.MustCompile(`'(\S+)'`).FindAllStringSubmatch(usage, -1)
+	if len(examples) == 0 {
+		t.Fatalf("the help of -redis-rules has no example: %s", usage)
+	}
+	for _, example := range examples {
+		if _, err := redis.ParseRules(example[1]); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 // The parser lists all kinds of rules when it refuses one.
-func TestServeHelpNamesEveryRule(t *testing.T) {
+func TestHelpLeadsToEveryRule(t *testing.T) {
 	_, err := redis.ParseRules("unknown=*")
 	_, kinds, found := strings.Cut(fmt.Sprint(err), "the kinds are ")
 	if !found {
 		t.Fatalf("the error lists no kinds: %v", err)
 	}
 	usage := serveCommand(new(display.Streams)).FlagSet.Lookup("redis-rules").Usage
+	name := regexp.MustCompile(`docs/\S+\.md`).FindString(usage)
+	page, err := os.ReadFile("../../" + name)
+	if err != nil {
+		t.Fatalf("the help of -redis-rules names no page: %v", err)
+	}
 	for _, kind := range regexp.MustCompile(`, | and `).Split(kinds, -1) {
-		if !regexp.MustCompile(` ` + regexp.QuoteMeta(kind) + `[=, ]`).MatchString(usage) {
-			t.Errorf("the help of -redis-rules does not name %s", kind)
+		if !regexp.MustCompile("`" + regexp.QuoteMeta(kind) + "[=`]").Match(page) {
+			t.Errorf("%s does not name the rule %s", name, kind)
 		}
 	}
 }

@@ -26,9 +26,9 @@ func importCommand(std *display.Streams) *ffcli.Command {
 	flags.StringVar(&source.PasswordFile, "from-password-file", "", "`FILE` with the password of that server; or put it into the URL and pass that in SESSNODE_FROM")
 	flags.StringVar(&source.Match, "match", "", "`PATTERN` of the keys to import from Redis, such as 'sess:*' (default all)")
 	flags.BoolVar(&source.SkipOtherTypes, "skip-other-types", false, "succeed even if Redis keys are skipped because their type is not string, hash, set, zset or list")
-	flags.Var(source.Rules.Libraries(), "redis-sessions", "session `LIBRARIES`, as in 'sessnode serve -h' (default those of the nodes)")
+	flags.Var(source.Rules.Libraries(), "redis-sessions", "session `LIBRARIES`, as in 'sessnode help serve' (default those of the nodes)")
 	flags.Var(&source.Rules, "redis-rules",
-		"`RULES` by which keys get their users and held locks are skipped, as in 'sessnode serve -h' (default those of the nodes)")
+		"`RULES` by which keys get their users and held locks are skipped, as in 'sessnode help serve' (default those of the nodes)")
 	flags.StringVar(&conn.App, "app", "", "`APP` is the application to import the Redis keys into (default the one named '"+client.AppDefault+"')")
 	asJSON := flags.Bool("json", false, "print JSON")
 	return &ffcli.Command{

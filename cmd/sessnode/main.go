@@ -63,7 +63,7 @@ func runCommand(ctx context.Context, std *display.Streams, args []string) int {
 		err = chosen.Run(ctx)
 	}
 	if errors.Is(err, flag.ErrHelp) {
-		_, err = fmt.Fprint(std.Out, helpText(root, chosen))
+		_, err = fmt.Fprint(std.Out, briefHelpText(root, chosen))
 	}
 	// A reader may close the pipe when it has enough, and a server prints only a greeting.
 	if lost := out.Err(); err == nil && lost != nil && !errors.Is(lost, syscall.EPIPE) && !slices.Contains(serverCommands, name) {
@@ -89,7 +89,7 @@ func rootCommand(std *display.Streams) *ffcli.Command {
 		LongHelp: `EXAMPLES
   sessnode demo                   try it: three nodes, a shop, and a page that kills nodes
   sessnode serve                  run a node on this machine; check it with 'sessnode status'
-  sessnode serve -h               show the help and the flags of a command
+  sessnode help serve             show the help and all flags of a command
   sessnode help exit-codes        list the exit codes`,
 		FlagSet: cli.NewFlags("sessnode"),
 		Exec: func(context.Context, []string) error {

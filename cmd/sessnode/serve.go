@@ -12,6 +12,32 @@ import (
 	"github.com/sessnode/sessnode/node"
 )
 
+// serveSummary is what 'sessnode serve -h' prints. It fits on a terminal of 80 columns and 24 lines.
+const serveSummary = `USAGE
+  sessnode serve [flags]
+
+Run a node. Without flags, it starts a cluster of one node on ` + node.ListenDefault + `,
+and keeps its sessions in memory. For several nodes, give each the same -join.
+
+EXAMPLES
+  sessnode serve
+  sessnode serve -redis 127.0.0.1:6380 -redis-sessions express
+  sessnode serve -bind 10.0.0.1:7946 -join 10.0.0.1,10.0.0.2,10.0.0.3 \
+    -expect 3 -key-file cluster.key -disk /var/lib/sessnode
+
+THE USUAL FLAGS
+  -redis ADDRESS        serve the Redis protocol on this address
+  -redis-sessions NAME  protect the logouts of this session library
+  -bind ADDRESS         listen for nodes and clients here, on UDP and TCP
+  -join ADDRESSES       find the cluster at these addresses, comma-separated
+  -expect NUMBER        start a new cluster when this many nodes have met
+  -key-file FILE        the key from 'sessnode keygen', needed beyond loopback
+  -disk DIR             save the sessions here, so they survive a full restart
+  -config FILE          read the settings from this TOML file
+
+'sessnode help serve' has all flags, and explains restarts and shutdown.
+`
+
 func serveCommand(std *display.Streams) *ffcli.Command {
 	flags := cli.NewFlags("serve")
 	var s serve.Options
@@ -62,7 +88,7 @@ the wait. To make the node forget its cluster, remove that file.
 
 EXAMPLE
   sessnode serve
-  sessnode serve -redis 127.0.0.1:6379 -redis-sessions express
+  sessnode serve -redis 127.0.0.1:6380 -redis-sessions express
   sessnode serve -bind 127.0.0.1:0 -join 127.0.0.1:7946 -drain-deadline 1m
   sessnode serve -bind 10.0.0.2:7946 -join 10.0.0.1:7946 -key-file cluster.key -state-dir /var/lib/sessnode`,
 		FlagSet: flags,

@@ -209,7 +209,7 @@ func TestWrongValuesAreRefused(t *testing.T) {
 func TestSchemasNameRealSettings(t *testing.T) {
 	t.Parallel()
 	for dir, command := range map[string]string{chart: "serve", "../helm/sessnode-proxy": "proxy"} {
-		help, err := exec.Command(need(t, sessnode), command, "-h").CombinedOutput()
+		help, err := exec.Command(need(t, sessnode), "help", command).CombinedOutput()
 		must(t, err)
 		text, err := os.ReadFile(dir + "/values.schema.json")
 		must(t, err)

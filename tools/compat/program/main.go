@@ -1,5 +1,5 @@
 // Command program uses the library as an application does that was written for v0.1: everything that
-// docs/HANDLERS.md showed then, an embedded node, and each adapter. It prints what it finds, a result a line.
+// that release's manual showed, an embedded node, and each adapter. It prints what it finds, a result a line.
 //
 // It is not brought up to date when the library changes: that it compiles and prints the same is the point. What a later release adds
 // gets a program of its own, such as the one in storage.

@@ -60,7 +60,7 @@ func showPages(name string, store client.Store) {
 	v.opens("POST", "/cart")
 }
 
-// site has the handlers of docs/HANDLERS.md.
+// site has the handlers that the manual of v0.1 showed.
 func site(sessions *client.Manager) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /static", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "no session") })

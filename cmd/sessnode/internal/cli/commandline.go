@@ -87,7 +87,15 @@ func Parse(c *ffcli.Command, name string, args []string) error {
 	if m := unparsed.FindStringSubmatch(text); m != nil {
 		text = strings.TrimSuffix(text, "parse error") + "write " + flagvalue.FormOf(c.FlagSet.Lookup(m[1]))
 	}
-	return exit.Usagef("%s: %s '%s -h'", text, see, name)
+	return exit.Usagef("%s: %s '%s'", text, see, HelpCall(name))
+}
+
+// HelpCall returns the command line that lists all flags of a command, such as "sessnode status". The -h of serve has only the usual ones.
+func HelpCall(name string) string {
+	if name == "sessnode serve" {
+		return "sessnode help serve"
+	}
+	return name + " -h"
 }
 
 // afterParse calls the method AfterParse of the values that have one. They depend on other flags.

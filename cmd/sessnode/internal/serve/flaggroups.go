@@ -2,8 +2,8 @@ package serve
 
 import "github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 
-// FlagGroups orders the flags of 'sessnode serve -h' by task, with the usual ones first. It leaves out the earlier spellings and the flags
-// for tests, which 'sessnode help -all serve' shows.
+// FlagGroups orders the flags of 'sessnode help serve' by task, with the usual ones first. It leaves out the earlier spellings and the
+// flags for tests, which 'sessnode help -all serve' shows.
 var FlagGroups = []cli.FlagGroup{
 	{Title: "The usual flags", Names: []string{"redis", "redis-sessions", "bind", "join", "expect", "key-file", "disk", "config"}},
 	{Title: "Redis clients", Names: []string{"redis-rules", "redis-tls-cert", "redis-tls-key", "redis-socket-mode"}},

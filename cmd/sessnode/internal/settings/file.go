@@ -276,5 +276,5 @@ func nearest(name string, known []string, command string) string {
 	if best := cli.Closest(name, known); best != "" {
 		return "write " + best
 	}
-	return "remove the line, or see '" + command + " -h' for the valid settings"
+	return "remove the line, or see '" + cli.HelpCall(command) + "' for the valid settings"
 }

@@ -131,7 +131,7 @@ func (from Origins) environment(flags *flag.FlagSet) (err error) {
 			if flagvalue.TypeOf(f) != nil && bad.Error() == "parse error" {
 				bad = errors.New("write " + flagvalue.FormOf(f))
 			}
-			err = exit.Usagef("setting %q from environment variable %q: %w: see '%s -h'", f.Name, name, bad, commandOf(flags))
+			err = exit.Usagef("setting %q from environment variable %q: %w: see '%s'", f.Name, name, bad, cli.HelpCall(commandOf(flags)))
 			return
 		}
 		if other != "" && f.Value.String() != before {
