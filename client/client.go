@@ -12,6 +12,7 @@ import (
 
 	"github.com/sessnode/sessnode/cache"
 	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/cluster/closedslot"
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -138,7 +139,7 @@ func (c *Client) ask(ctx context.Context, s span, slot uint32, put func(*call)) 
 // refused returns err together with a Result that carries its status, if it has one. A [Store] reports every rejection in both.
 func refused(err error) (replica.Result, error) {
 	status, _ := errors.AsType[replica.Status](err)
-	return replica.Result{Status: status, Unsure: errors.Is(err, ErrOutcomeUnknown)}, err
+	return replica.Result{Status: status, Unsure: errors.Is(err, ErrOutcomeUnknown), ClosedFor: closedslot.For(err)}, err
 }
 
 // Lock acquires, renews or releases a session's lock. Errors are as for [Client.Load], plus [ErrLocked] and [ErrLockLost].

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
-	"github.com/sessnode/sessnode/internal/cluster/guard"
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -95,7 +94,7 @@ func (c *Client) do(ctx context.Context, call *call, s span) (a peerReply, t att
 		if err := r.wait(ctx, now); err != nil {
 			return peerReply{}, r.attemptLog, err
 		}
-		a, final := r.processEvents()
+		a, final := r.processEvents(ctx)
 		switch {
 		case final:
 			return a, r.attemptLog, nil
@@ -320,7 +319,7 @@ func (r *request) wait(ctx context.Context, now time.Time) error {
 }
 
 // processEvents returns a final reply, or adjusts when and where to send next.
-func (r *request) processEvents() (a peerReply, final bool) {
+func (r *request) processEvents(ctx context.Context) (a peerReply, final bool) {
 	h := r.call.takeEvents()
 	r.closed = r.closed || h.closed
 	for _, a := range h.replies {
@@ -329,7 +328,7 @@ func (r *request) processEvents() (a peerReply, final bool) {
 		}
 		switch status := a.reply.Result.Status; {
 		case a.json == nil && status.Retryable():
-			r.retryable(a)
+			r.retryable(ctx, a)
 		case r.call.request.Commit == nil || a.reply.Result.SpeaksForAll():
 			r.attemptLog.unsure = 0
 			r.sample(a)
@@ -408,7 +407,7 @@ func (r *request) primaryAsked() bool {
 
 // retryable handles a reply that is not final. If another node is the primary it is asked at once, otherwise after a
 // pause.
-func (r *request) retryable(a peerReply) {
+func (r *request) retryable(ctx context.Context, a peerReply) {
 	status, now := a.reply.Result.Status, time.Now()
 	if !a.reply.Result.Unsure {
 		r.attemptLog.unsure--
@@ -416,13 +415,10 @@ func (r *request) retryable(a peerReply) {
 	r.attemptLog.refused(a.from.addr, a.reply.Result.Err())
 	r.client.learn(a.from, a.reply.Claim) // a newer assignment is an event for this call too
 	elsewhere := r.client.layout.primary(r.call.slot) != a.from.addr
-	isCutOff := guard.Refuses(&a.reply.Result)
-	if !isCutOff {
-		r.search = search{} // this node may be on the majority side, and serve after a failover
-	}
+	isHopeless := r.noteHope(ctx, &a.reply.Result)
 	switch {
 	case r.hasRefusal:
-	case isCutOff:
+	case isHopeless:
 		r.continueSearch(now, a.from)
 	case status == replica.StatusOverloaded:
 		r.backOffOverloaded(now, a)

@@ -188,10 +188,15 @@ func (c *Core) CutOff(now replica.Instant) string {
 	return ""
 }
 
+// cutOffSince returns the Instant.Mono since which a node without a majority has lacked it. A node that starts or resumes has one lease
+// to find it.
+func (g *guard) cutOffSince() time.Duration {
+	return max(g.leasedUntil, g.lifecycle.stalledAt+g.cfg.Lease, g.lifecycle.joinedAt+g.cfg.Lease, g.lifecycle.startedAt+g.cfg.Lease)
+}
+
 // whyCutOff returns "" unless the node has been without a majority for about three leases.
 func (g *guard) whyCutOff(now replica.Instant) string {
-	since := max(g.leasedUntil, g.lifecycle.stalledAt+g.cfg.Lease, g.lifecycle.joinedAt+g.cfg.Lease, g.lifecycle.startedAt+g.cfg.Lease)
-	if g.hasMajority(now) || now.Mono-since < g.cfg.refuseAfter() || g.lifecycle.leaving {
+	if g.hasMajority(now) || now.Mono-g.cutOffSince() < g.cfg.refuseAfter() || g.lifecycle.leaving {
 		return ""
 	}
 	absent := g.absentAtBootstrap()

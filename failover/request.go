@@ -36,10 +36,7 @@ func (c *Core) request(now replica.Instant, slot uint32, q request, fx *replica.
 		st, why = c.admitRequest(now, &c.slots[slot], q, fx)
 	}
 	if st != replica.StatusOK {
-		if refusal := c.Refusal(now, slot); refusal != "" {
-			st, why = replica.StatusUnavailable, refusal
-		}
-		fx.Done = append(fx.Done, replica.Done{Token: q.token, Result: replica.Result{Status: st, Detail: why}})
+		fx.Done = append(fx.Done, replica.Done{Token: q.token, Result: c.refusalOf(now, slot, st, why)})
 		return
 	}
 	if m := q.Commit; m != nil && c.cfg.Guard && (m.Durability == replica.DurableOne || m.Durability == replica.DurableNone) {

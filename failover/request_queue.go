@@ -28,6 +28,8 @@ func (c *Core) holdBackRequest(now replica.Instant, slot uint32, st replica.Stat
 	switch {
 	case hasWaitedEnough, len(s.waiting) >= waitingMax, c.lifecycle.quiescing, c.lifecycle.leaving:
 		return false
+	case st != replica.StatusOK && c.closedFor(now, slot) > 0:
+		return false
 	case s.data.Surrendered(), s.data.Withheld() && c.guard.hasMajority(now):
 	case !s.data.Told():
 	case st != replica.StatusOK:

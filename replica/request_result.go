@@ -27,8 +27,11 @@ type Result struct {
 	Majority bool
 	// RetryAfter, with StatusOverloaded, is how long to wait before the next attempt. If it is zero, the requester chooses.
 	RetryAfter time.Duration
-	Stamp      Stamp // Stamp is the session's timestamp after the request, or the fencing token of a granted lock.
-	Copies     int   // Copies counts the nodes known to hold the commit, including the primary. It is zero for a load.
+	// ClosedFor, with StatusUnavailable, is for how long no copy of the slot has been in the node's reach, or for how long the node has lacked
+	// a majority under guard. It is zero for every other obstacle, and from nodes before v0.11.
+	ClosedFor time.Duration
+	Stamp     Stamp // Stamp is the session's timestamp after the request, or the fencing token of a granted lock.
+	Copies    int   // Copies counts the nodes known to hold the commit, including the primary. It is zero for a load.
 	// Session answers a Load whose Known is not the newest, or comes with a lock; otherwise it is nil. See also
 	// Load.IfSmall. It has no deleted attributes, and must not be modified.
 	Session *Session
@@ -71,17 +74,21 @@ func (r *Result) Err() error {
 	case r.Detail == "":
 		return r.Status
 	}
-	return &detailedError{r.Status, r.Detail}
+	return &detailedError{r.Status, r.Detail, r.ClosedFor}
 }
 
 // detailedError is a status with the detail that came with it.
 type detailedError struct {
-	status Status
-	detail string
+	status    Status
+	detail    string
+	closedFor time.Duration
 }
 
 // Error returns the status and its detail.
 func (e *detailedError) Error() string { return e.status.Error() + ": " + e.detail }
+
+// ClosedFor returns Result.ClosedFor.
+func (e *detailedError) ClosedFor() time.Duration { return e.closedFor }
 
 // Unwrap returns the status.
 func (e *detailedError) Unwrap() error { return e.status }

@@ -18,13 +18,20 @@ func readAdminRequest(r *reader) *replica.AdminRequest {
 
 func appendAdminReply(b []byte, m *replica.AdminReply) []byte {
 	b = appendBytes(appendUvarint(b, m.Token), m.JSON)
-	return appendText(append(b, byte(m.Status)), m.Detail)
+	b = appendText(append(b, byte(m.Status)), m.Detail)
+	if m.ClosedFor != 0 {
+		b = appendDuration(b, m.ClosedFor)
+	}
+	return b
 }
 
 func readAdminReply(r *reader) *replica.AdminReply {
 	m := &replica.AdminReply{Token: r.uvarint("token"), JSON: r.bytes("json")}
 	if len(r.rest) > 0 {
 		m.Status, m.Detail = replica.Status(r.byte("status")), r.text("detail")
+	}
+	if r.more() {
+		m.ClosedFor = r.duration("closed for")
 	}
 	return m
 }

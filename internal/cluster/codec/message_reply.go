@@ -39,6 +39,9 @@ const (
 	replyMajority     = 1 << 5
 	replySurvey       = 1 << 6
 	replyAwaited      = 1 << 7
+
+	// The optional fourth flags follow the fields of the third.
+	replyClosedFor = 1 << 0
 )
 
 func replyFlags(m *replica.Reply) byte {
@@ -86,7 +89,8 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 	third := bitIf(m.Result.Slid, replySlid) | bitIf(m.Result.OmittedBytes > 0, replyOmittedBytes) |
 		bitIf(m.Result.HasSlack, replyHasSlack) | bitIf(m.Result.Described, replyDescribed) | bitIf(len(m.Result.Devices) > 0, replyDevices) |
 		bitIf(m.Result.Majority, replyMajority) | bitIf(m.Result.Survey != nil, replySurvey) | bitIf(m.Result.Awaited, replyAwaited)
-	if more|third != 0 {
+	fourth := bitIf(m.Result.ClosedFor != 0, replyClosedFor)
+	if more|third|fourth != 0 {
 		b = append(b, more)
 	}
 	if more&replySlots != 0 {
@@ -107,7 +111,7 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 	if more&replyHeard != 0 {
 		b = appendHeard(b, m.Result.Heard)
 	}
-	if third != 0 {
+	if third|fourth != 0 {
 		b = append(b, third)
 	}
 	if third&replyOmittedBytes != 0 {
@@ -119,6 +123,12 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 	if third&replySurvey != 0 {
 		b = appendCount(b, m.Result.Survey.Fields)
 		b = appendCount(b, m.Result.Survey.PageEnd)
+	}
+	if fourth != 0 {
+		b = append(b, fourth)
+	}
+	if fourth&replyClosedFor != 0 {
+		b = appendDuration(b, m.Result.ClosedFor)
 	}
 	return b
 }
@@ -187,6 +197,12 @@ func readReply(r *reader, m *replica.Reply) {
 		}
 		if third&replySurvey != 0 {
 			m.Result.Survey = &collection.Survey{Fields: readSmallNumber(r, "fields"), PageEnd: readSmallNumber(r, "page end")}
+		}
+	}
+	if r.more() {
+		fourth := r.byte("fourth flags")
+		if fourth&replyClosedFor != 0 {
+			m.Result.ClosedFor = r.duration("closed for")
 		}
 	}
 }

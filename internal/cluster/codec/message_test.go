@@ -151,9 +151,6 @@ func TestDecodeSkipsUnknownType(t *testing.T) {
 func TestDecodeSkipsTrailingFields(t *testing.T) {
 	for _, s := range samples() {
 		f := encode(t, s.message, sampleNow)
-		if m, ok := s.message.(*replica.Reply); ok && len(m.Result.Slots) == 0 {
-			f.Payload = append(f.Payload, 0) // the last known field, which may be missing
-		}
 		if m, ok := s.message.(*replica.Hello); ok && len(m.Settings) == 0 {
 			f.Payload = append(f.Payload, 0) // the last known field, which may be missing
 		}
@@ -161,6 +158,14 @@ func TestDecodeSkipsTrailingFields(t *testing.T) {
 			f.Payload = append(f.Payload, make([]byte, 16)...) // These are the last known fields, which may be missing.
 		}
 		switch m := s.message.(type) { // the last known fields, which may be missing
+		case *replica.Reply:
+			if m.Result.ClosedFor == 0 {
+				f.Payload = append(f.Payload, 0, 0, 0) // These are the second, third and fourth flags.
+			}
+		case *replica.AdminReply:
+			if m.ClosedFor == 0 {
+				f.Payload = append(f.Payload, 0)
+			}
 		case *replica.Ack:
 			if m.Stored == 0 && m.Answered == 0 {
 				f.Payload = append(f.Payload, 0)
@@ -208,9 +213,6 @@ func TestDecodeSkipsTrailingFields(t *testing.T) {
 			if m.Accesses == nil { // They have no encoding but their absence, and another sample has them.
 				continue
 			}
-		}
-		if m, ok := s.message.(*replica.Reply); ok && !m.Result.Slid {
-			f.Payload = append(f.Payload, 0) // These are the third flags.
 		}
 		f.Payload = append(f.Payload, 0xff, 0xff, 0xff)
 		got, err := Decode(f, sampleNow)
@@ -303,6 +305,8 @@ func TestDecodeSkipsTrailingFieldsOfRecords(t *testing.T) {
 // endsEarlier has the payload sizes that older versions send, without the fields that were appended later.
 var endsEarlier = map[string][]int{
 	"Reply-devices":       {8, 9},
+	"Reply-closed":        {13, 14, 15},
+	"AdminReply-closed":   {2, 11},
 	"Reply-survey":        {5, 6},
 	"Reply-counts":        {4},
 	"Reply-consumed":      {4},

@@ -337,6 +337,7 @@ func clientSamples() []sample {
 		{"Reply-overloaded", &replica.Reply{Token: 4713, Result: replica.Result{
 			Status: replica.StatusOverloaded, RetryAfter: 150 * time.Millisecond,
 		}}},
+		{"Reply-closed", &replica.Reply{Token: 4712, Result: replica.Result{Status: replica.StatusUnavailable, Detail: "no copy", ClosedFor: 7 * time.Second}}},
 		{"Reply-unsure", &replica.Reply{Token: 4712, Result: replica.Result{Status: replica.StatusUnavailable, Unsure: true}}},
 		{"Reply-ids", &replica.Reply{Token: 4, Result: replica.Result{IDs: []string{sampleKey.ID}}}},
 		{"Reply-slots", &replica.Reply{Token: 4, Result: replica.Result{IDs: []string{sampleKey.ID}, Slots: []uint32{701, 1003}}}},
@@ -353,6 +354,7 @@ func clientSamples() []sample {
 		{"AdminRequest", &replica.AdminRequest{Token: 5}},
 		{"AdminRequest-forget", &replica.AdminRequest{Token: 6, Command: "forget", Argument: "node-c"}},
 		{"AdminReply", &replica.AdminReply{Token: 5, JSON: []byte(`{"node":"a"}`)}},
+		{"AdminReply-closed", &replica.AdminReply{Token: 6, Status: replica.StatusUnavailable, Detail: "no copy", ClosedFor: 7 * time.Second}},
 		{"AdminReply-refused", &replica.AdminReply{Token: 6, Status: replica.StatusForbidden, Detail: "cluster key"}},
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/cluster/closedslot"
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -90,6 +91,7 @@ func (r *Request) FinishesLogin() bool { return r.Do == "confirm" || r.Do == "ca
 
 // Run executes the request. ctx must have a deadline. The caller sets the token of the reply.
 func (r *Request) Run(ctx context.Context, store sessions.Store, logins *sessions.Queue) *replica.AdminReply {
+	ctx = closedslot.WithSharedTimeout(ctx) // A thread of the application waits for the reply.
 	a, err := r.run(ctx, sessions.User{Store: store, App: r.App, Name: r.User, Alias: r.Alias, Queue: logins})
 	if err != nil {
 		return Refusal(err)
@@ -110,7 +112,7 @@ func Refusal(err error) *replica.AdminReply {
 			return &replica.AdminReply{Status: status, Detail: detail}
 		}
 	}
-	return &replica.AdminReply{Status: replica.StatusUnavailable, Detail: detail}
+	return &replica.AdminReply{Status: replica.StatusUnavailable, Detail: detail, ClosedFor: closedslot.For(err)}
 }
 
 func (r *Request) run(ctx context.Context, u sessions.User) (answer, error) {

@@ -1,17 +1,21 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"math/rand/v2"
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/cluster/closedslot"
+	"github.com/sessnode/sessnode/internal/cluster/guard"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
 
-// With -split guard, a node on the minority side rejects requests with the cause, and retrying there does not help. Another node may
-// be on the majority side, so the request tries each other node once before it fails.
+// Two refusals say that it is no use to retry at the same node: that of the guard policy, and one for a slot that has been closed for the
+// request's whole timeout; see package closedslot. Another node may be on the side of a network partition that serves the slot, so the
+// request searches: it tries each other node once before it fails.
 const (
 	searchTimeout  = time.Second // searchTimeout counts from the first refusal.
 	searchNodesMax = 8           // searchNodesMax limits the refusals in a search, and the members that are dialed for it.
@@ -20,15 +24,30 @@ const (
 // errCutOff ends a search. The rejection that names the cause is in the request's attemptLog.
 var errCutOff error = &plainError{errors.New("no reachable node can serve the session"), replica.ErrUnavailable}
 
-// search is the state of a request that nodes have rejected under guard. It is zero until then.
+// search is the state of a request that has got such a refusal. It is zero until then.
 type search struct {
 	refusedBy []*peer
 	until     time.Time
+	// isOverdue means that the slot has been closed for the whole timeout. The search then waits for no dial, and for no node that is silent.
+	isOverdue bool
 }
 
 func (s *search) isActive() bool { return len(s.refusedBy) > 0 }
 
-// continueSearch records a rejection under guard and tries the next node immediately.
+// noteHope reports whether a retryable refusal begins or continues a search. Any other ends the search, because that node may serve the
+// slot after a failover.
+func (r *request) noteHope(ctx context.Context, refusal *replica.Result) (isHopeless bool) {
+	s := &r.search
+	s.isOverdue = s.isOverdue || closedslot.IsOverdue(ctx, refusal, r.client.conf.Timeout)
+	isStillClosed := s.isOverdue && refusal.ClosedFor > 0 // A node that has just joined reports a shorter time.
+	if isStillClosed || guard.Refuses(refusal) {
+		return true
+	}
+	*s = search{}
+	return false
+}
+
+// continueSearch records a refusal and tries the next node immediately.
 func (r *request) continueSearch(now time.Time, from *peer) {
 	if !r.search.isActive() {
 		r.search.until = now.Add(searchTimeout)
@@ -53,8 +72,9 @@ func (r *request) routeSearch(now time.Time) (*peer, *wire.Conn, error) {
 	if s.until.Before(r.next) {
 		r.next = s.until
 	}
-	skip := func(_ *peer, conn *wire.Conn) bool {
-		return r.call.asked(conn) || slices.ContainsFunc(s.refusedBy, func(p *peer) bool { return p.conn.Load() == conn })
+	isIgnored := func(p *peer) bool { return s.isOverdue && !p.responds() }
+	skip := func(p *peer, conn *wire.Conn) bool {
+		return isIgnored(p) || r.call.asked(conn) || slices.ContainsFunc(s.refusedBy, func(p *peer) bool { return p.conn.Load() == conn })
 	}
 	isDialing := slices.ContainsFunc(r.client.peers.all(), (*peer).isDialing) // first, so that no new connection is missed
 	if primary != nil {
@@ -63,10 +83,19 @@ func (r *request) routeSearch(now time.Time) (*peer, *wire.Conn, error) {
 		}
 	}
 	p, conn := r.client.peers.another(skip)
-	if conn == nil && !isDialing && !r.call.asked(nil) {
+	if conn == nil && !r.searchMayGoOn(isDialing) {
 		return nil, nil, errCutOff
 	}
 	return p, conn, nil
+}
+
+// searchMayGoOn reports whether a search that has no further node to ask waits for a reply or for a new connection.
+func (r *request) searchMayGoOn(isDialing bool) bool {
+	if !r.search.isOverdue {
+		return isDialing || r.call.asked(nil)
+	}
+	_, awaited := r.client.peers.another(func(p *peer, conn *wire.Conn) bool { return !r.call.asked(conn) || !p.responds() })
+	return awaited != nil
 }
 
 // dialMore connects to the seeds and to more members, at most once in searchTimeout. The seeds matter because the nodes of a

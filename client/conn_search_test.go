@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/cluster/closedslot"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -87,4 +88,64 @@ func TestGuardRefusalIsNoNewSession(t *testing.T) {
 			t.Errorf("got %d with cookie %q after %v, want 503 without a cookie at once", w.Code, cookie, took)
 		}
 	})
+}
+
+func TestTimeoutCountsFromTheClosingOfTheSlot(t *testing.T) {
+	type script = func(*wire.Conn, *replica.Request) *replica.Reply
+	const cause = "no copy of these sessions is in reach"
+	// closed answers for a slot that has been closed for some time at the first request, and opens after a further time.
+	closed := func(already, opensAfter time.Duration) script {
+		var first time.Time
+		return func(conn *wire.Conn, req *replica.Request) *replica.Reply {
+			if first.IsZero() {
+				first = time.Now()
+			}
+			if time.Since(first) >= opensAfter {
+				return ok(conn, req)
+			}
+			return &replica.Reply{Result: replica.Result{Status: replica.StatusUnavailable, Detail: cause, ClosedFor: already + time.Since(first)}}
+		}
+	}
+	long := func() script { return closed(time.Minute, time.Hour) }
+	short := func(opensAfter time.Duration) script { return closed(time.Second, opensAfter) }
+	oldNode := status(replica.StatusUnavailable, replica.Claim{})
+	tests := []struct {
+		name      string
+		scripts   []script
+		isHandler bool
+		ok        bool
+		from, to  time.Duration
+	}{
+		{name: "closed for long", scripts: []script{long(), long(), long()}, to: 50 * time.Millisecond},
+		{name: "a Go handler keeps waiting", scripts: []script{long(), long()}, isHandler: true, from: 5 * time.Second, to: 5 * time.Second},
+		{name: "closed for a second", scripts: []script{short(time.Hour)}, from: 4 * time.Second, to: 4300 * time.Millisecond},
+		{name: "a stall is bridged", scripts: []script{short(3 * time.Second)}, ok: true, from: 3 * time.Second, to: 3300 * time.Millisecond},
+		{name: "a newcomer reports a shorter time", scripts: []script{long(), short(time.Hour)}, to: 50 * time.Millisecond},
+		{name: "a node on another side serves", scripts: []script{long(), long(), long(), ok}, ok: true, to: 50 * time.Millisecond},
+		{name: "a node does not call it closed", scripts: []script{long(), oldNode}, from: 5 * time.Second, to: 5 * time.Second},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			inCluster(t, len(tt.scripts), func(t *testing.T, f *fakeCluster) {
+				for i, s := range tt.scripts {
+					f.nodes[i].says(s)
+				}
+				c := f.dial(f.config())
+				defer c.Close()
+				ctx := t.Context()
+				if !tt.isHandler {
+					ctx = closedslot.WithSharedTimeout(ctx)
+				}
+				began := time.Now()
+				_, err := c.Commit(ctx, &replica.Commit{Key: testKey, Destroy: true})
+				if took := time.Since(began); took < tt.from || took > tt.to || (err == nil) != tt.ok {
+					t.Fatalf("got %v after %v, want success %t after %v to %v", err, took, tt.ok, tt.from, tt.to)
+				}
+				isOverdue := !tt.ok && tt.to < 5*time.Second
+				if isOverdue && (!errors.Is(err, ErrUnavailable) || errors.Is(err, ErrOutcomeUnknown) || !strings.Contains(err.Error(), cause)) {
+					t.Errorf("got %v, want ErrUnavailable with the cause and a known outcome", err)
+				}
+			})
+		})
+	}
 }

@@ -1,0 +1,41 @@
+package failover
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A and B hold a slot, and fall silent. C refuses the slot's requests, and says for how long the slot has been closed. A client that
+// serves many visitors with few workers counts its timeout from that moment. Otherwise each request would hold a worker for a whole timeout,
+// and the visitors of all other slots would wait too.
+
+// refusalOf returns the answer to a request that this node does not serve. st and why apply unless the slot is closed.
+func (c *Core) refusalOf(now replica.Instant, slot uint32, st replica.Status, why string) replica.Result {
+	cause, closedFor := c.Refusal(now, slot), c.closedFor(now, slot)
+	if cause == "" && closedFor == 0 {
+		return replica.Result{Status: st, Detail: why}
+	}
+	// A node that has joined after the replicas fell silent does not know for whom the others wait.
+	cause = cmp.Or(cause, "no copy of these sessions is in reach")
+	return replica.Result{Status: replica.StatusUnavailable, Detail: cause, ClosedFor: closedFor}
+}
+
+// closedFor returns for how long this node has been unable to serve a slot or to forward its requests. It returns zero until that has
+// lasted longer than a failover.
+func (c *Core) closedFor(now replica.Instant, slot uint32) time.Duration {
+	if c.CutOff(now) != "" {
+		return now.Mono - c.guard.cutOffSince()
+	}
+	s := &c.slots[slot]
+	if s.lostSince == 0 || now.Mono-s.lostSince <= c.cfg.refuseAfter() {
+		return 0
+	}
+	takesDetour := c.Relay(now, slot) != 0
+	opensOnRequest := c.SitsOut(now) && c.waitLeft(now, s) == 0 // A minority takes over some seconds after a visitor has asked it.
+	if takesDetour || opensOnRequest {
+		return 0
+	}
+	return now.Mono - s.lostSince
+}
