@@ -50,7 +50,7 @@ func (s *search) survey() {
 	}
 	var newcomers uint8
 	for i, n := range up {
-		if n.startedAt > 0 && s.now-n.startedAt < time.Second {
+		if n.startedAt > began && s.now-n.startedAt < time.Second {
 			newcomers |= 1 << i
 		}
 	}
