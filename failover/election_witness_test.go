@@ -26,6 +26,20 @@ func TestCutOffBackupDoesNotPromoteItself(t *testing.T) {
 	}
 }
 
+// The link between the primary and its backup breaks. The third member lets the primary evict the backup. It still grants the backup
+// leases, but its answers to the backup's election are lost.
+func TestLeaseIsNoAnswerToAnElection(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 1})
+	backup, third := r.backups[0], r.others[0]
+	r.cutOffExceptFrom(r.primary, third)
+	r.await("the primary serves without its backup", 2*time.Second, func() bool { return r.hasEvicted() && r.serves(r.primary, r.slot) })
+	isPromoted := func() bool { return backup.core.Claim(r.slot).Primary == backup.self.Boot }
+	r.await("the backup hears of its eviction", 3*time.Second, func() bool { return isPromoted() || backup.core.Role(r.slot) != replica.Backup })
+	if isPromoted() {
+		t.Errorf("the backup has promoted itself:\n%s", r.describe(r.slot))
+	}
+}
+
 // delayReplies cuts the link between the primary and its backup, and delays the third member's heartbeat replies to the primary.
 func (r *trial) delayReplies(by time.Duration) {
 	r.fate = func(from, to *simNode, m replica.Message) fate {
