@@ -69,6 +69,9 @@ func (r *trial) wantAwaitedMiss() {
 }
 
 // A backup that has sat out an outage has not taken over yet, so a member without a copy takes the slot for lost.
+//
+// Random histories seldom need this rule, because two others stand behind it. The backup refuses anyway while its lease to the primary may
+// hold. After that, its promise reports its copy, and the candidate stands back unless it has a stale copy with a higher position.
 func TestBackupPromisesNothingToACandidateWithoutACopy(t *testing.T) {
 	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 8, backups: 1})
 	backup := r.backups[0]
@@ -94,4 +97,13 @@ func TestOnlyVisitorsEndTheWaitOfAMinority(t *testing.T) {
 	if !alone.core.SitsOut(alone.instant(r.now)) {
 		t.Error("a probe or a list has ended the wait")
 	}
+}
+
+// Two nodes are cut apart, and the load balancer reaches only one, where visitors log in. When the other gets requests again, the network is
+// probably back, and those visitors must not be told that their sessions do not exist.
+func TestMissIsAwaitedWhenClientsReturnToADesertedSide(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 2, slots: 8, backups: 1, detectsSplits: true, minorityWait: minorityWait})
+	r.partition([]string{r.primary.name}, cutDrop)
+	r.run(2 * failover.GiveUpAfterDefault)
+	r.wantAwaitedMiss()
 }
