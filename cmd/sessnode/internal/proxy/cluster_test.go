@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -34,6 +35,24 @@ type world struct {
 	network *testcluster.Network
 	nodes   []*node.Node
 	runs    sync.WaitGroup
+	log     journal // log has the lines of the proxy.
+}
+
+type journal struct {
+	mu   sync.Mutex // mu guards text.
+	text strings.Builder
+}
+
+func (j *journal) Write(line []byte) (int, error) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.text.Write(line)
+}
+
+func (j *journal) count(text string) int {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return strings.Count(j.text.String(), text)
 }
 
 func inWorld(t *testing.T, test func(t *testing.T, w *world)) { inWorldWithRules(t, nil, test) }
@@ -43,7 +62,7 @@ func inWorldWithRules(t *testing.T, rules func(context.Context, *client.Client) 
 		w := &world{t: t, network: testcluster.NewNetwork(t)}
 		w.Cluster = proxy.New(proxy.Config{
 			Rules: rules, Name: rand.Text, // Each Redis server of a test counts as a proxy of its own.
-			Dial: w.dial, IsFinal: func(error) bool { return false }, Timeout: 5 * time.Second, Log: discard,
+			Dial: w.dial, IsFinal: func(error) bool { return false }, Timeout: 5 * time.Second, Log: slog.New(slog.NewTextHandler(&w.log, nil)),
 		})
 		ctx, stop := context.WithCancel(t.Context())
 		w.runs.Go(func() {
