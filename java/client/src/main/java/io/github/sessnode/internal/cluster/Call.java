@@ -71,6 +71,8 @@ final class Call {
     private Reply retried;
     /** A refusal that is final, but waits until {@link #nextAt} for the replies to other attempts. */
     private Reply refusal;
+    /** It is null until a node has asked for a retry. */
+    private ClosedSlot closedSlot;
 
     Call(Cluster cluster, long token, Request request, long now, Outcome outcome) {
         this.cluster = cluster;
@@ -233,6 +235,7 @@ final class Call {
         if (highest != claim) {
             claim = highest;
             avoided = null;
+            closedSlot = null;
             backoff = BACKOFF_MIN;
             if (!isPrimaryAsked()) {
                 retryAt(now);
@@ -248,9 +251,13 @@ final class Call {
             nextAt = now + ATTEMPT_TIMEOUT_MIN; // Another node would only add a second copy to the primary's load.
             return;
         }
-        Connection target = route();
+        Connection target = isOverdue() ? routeOverdue() : route();
         if (target == null) {
-            failIfKeyRefused();
+            if (isOverdue() && asked.stream().noneMatch(Connection::isResponsive)) {
+                fail(Refusals.of(what(), retried));
+            } else {
+                failIfKeyRefused();
+            }
             return;
         }
         if (attempts == 0) {
@@ -303,6 +310,17 @@ final class Call {
         return other != null ? other : cluster.peers().any(mayBeAsked);
     }
 
+    private boolean isOverdue() {
+        return closedSlot != null && closedSlot.isOverdue();
+    }
+
+    private Connection routeOverdue() {
+        Connection primary = cluster.peers().primary(slot);
+        Predicate<Connection> mayBeAsked =
+                to -> closedSlot.isWorthAsking(to) && !asked.contains(to) && !cluster.knownLayout().strays(to, primary, slot);
+        return primary != null && mayBeAsked.test(primary) ? primary : cluster.peers().any(mayBeAsked);
+    }
+
     private void book(Connection target, long now) {
         asked.add(target);
         attempts++;
@@ -314,7 +332,13 @@ final class Call {
 
     /** A reply that names a newer claim needs no pause; {@link #followLayout} ends it. */
     private void planRetry(Connection from, Reply reply, long now) {
-        if (reply.status() == Status.OVERLOADED) {
+        if (closedSlot == null) {
+            closedSlot = new ClosedSlot(cluster.timeoutNanos());
+        }
+        closedSlot.refused(from, reply);
+        if (isOverdue()) {
+            retryAt(now);
+        } else if (reply.status() == Status.OVERLOADED) {
             long wait = Math.max(backoff / 2, Math.min(reply.retryAfterNanos(), RETRY_AFTER_MAX));
             wait += ThreadLocalRandom.current().nextLong(wait / 2);
             backoff = Math.min(2 * backoff, BACKOFF_MAX);

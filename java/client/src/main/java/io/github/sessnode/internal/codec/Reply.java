@@ -26,6 +26,7 @@ public final class Reply {
     private final int[] slots;
     private final byte[] consumed;
     private final byte[] heard;
+    private final long closedForNanos;
     private final String document;
 
     /** Reads the payload of a frame. */
@@ -55,6 +56,9 @@ public final class Reply {
         skipUnused(in, more);
         consumed = has(more, 6) ? in.bytes() : null;
         heard = has(more, 7) ? in.bytes() : null;
+        skipThird(in);
+        int fourth = in.hasMore() ? in.u8() : 0;
+        closedForNanos = has(fourth, 0) ? in.uvarint() : 0;
     }
 
     /** Reads the payload of an AdminReply. A node that does not know the command counts as answering with an empty document. */
@@ -64,7 +68,11 @@ public final class Reply {
         int status = in.hasMore() ? in.u8() : Status.OK;
         boolean isUnknown = status == Status.FORBIDDEN || status == Status.BAD_REQUEST;
         Writer asReply = new Writer().uvarint(token).u8(isUnknown ? Status.OK : status).u8(1).uvarint(0);
-        return new Reply(new Reader(asReply.text(in.hasMore() ? in.text() : "").toByteArray()), document);
+        asReply.text(in.hasMore() ? in.text() : "");
+        if (in.hasMore()) {
+            asReply.u8(0).u8(0).u8(1).uvarint(in.uvarint()); // These are the further flags, and the field closed for.
+        }
+        return new Reply(new Reader(asReply.toByteArray()), document);
     }
 
     /** Returns the JSON of an AdminReply. */
@@ -127,6 +135,11 @@ public final class Reply {
         return retryAfterNanos;
     }
 
+    /** Returns for how long no copy of the slot has been in the node's reach, or zero. */
+    public long closedForNanos() {
+        return closedForNanos;
+    }
+
     /** Returns the slots that the reply covers, in an array that the caller must not modify. */
     public int[] slots() {
         return slots;
@@ -163,6 +176,24 @@ public final class Reply {
             ids.add(in.text());
         }
         return ids;
+    }
+
+    /** Skips the third flags with omitted bytes, devices and survey, which this client never asks for. */
+    private static void skipThird(Reader in) {
+        int third = in.hasMore() ? in.u8() : 0;
+        if (has(third, 1)) {
+            in.uvarint();
+        }
+        for (int devices = has(third, 4) ? in.u31() : 0; devices > 0; devices--) {
+            in.bytes();
+            in.bytes();
+            in.varint();
+            in.varint();
+        }
+        if (has(third, 6)) {
+            in.uvarint();
+            in.uvarint();
+        }
     }
 
     /** Skips sessions, omitted and counts, which this client never asks for. */

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the client does when nodes are silent, slow, lost or wrong. Unless a test moves the clock, no timeout can be the cause. */
 class RetryTest {
+    private static final int DETAIL = 1;
     private static final int CLAIM = 1 << 3;
     private static final int NO_EFFECT = 1 << 5;
     private static final int RETRY_AFTER = 1 << 7;
@@ -338,6 +339,49 @@ class RetryTest {
             other.announce(1, 10, primary, other, third);
             rig.runUntil("the node is used again after the merge", primary::isSubscribed);
         }
+    }
+
+    @Test
+    void failsAtOnceWhenTheSlotHasBeenClosedForTheWholeTimeout() throws Exception {
+        CompletableFuture<Reply> call = commit(1);
+        refuseAsClosed(primary, 30);
+        refuseAsClosed(other, 1); // This node has just joined.
+        UnavailableException failure = failure(UnavailableException.class, call);
+        assertTrue(failure.getMessage().contains("no copy"), failure.getMessage());
+        assertFalse(failure.outcomeUnknown());
+    }
+
+    @Test
+    void usesANodeThatServesASlotWhichAnotherCallsClosed() throws Exception {
+        CompletableFuture<Reply> call = commit(1);
+        refuseAsClosed(primary, 30);
+        other.reply(other.take(), Status.OK, 0);
+        assertEquals(Status.OK, call.join().status());
+    }
+
+    @Test
+    void waitsForNoSilentNodeOnceTheSlotIsOverdue() throws Exception {
+        primary.freeze();
+        CompletableFuture<Reply> call = rig.cluster.callAsync(LOAD);
+        rig.run(600);
+        refuseAsClosed(other, 30);
+        failure(UnavailableException.class, call);
+    }
+
+    @Test
+    void bridgesAStallThatIsShorterThanTheTimeout() throws Exception {
+        CompletableFuture<Reply> call = commit(1);
+        refuseAsClosed(primary, 29);
+        rig.settle();
+        assertEquals(0, other.pending());
+        rig.runUntil("the call is repeated", () -> primary.pending() > 0);
+        primary.reply(primary.take(), Status.OK, 0);
+        assertEquals(Status.OK, call.join().status());
+    }
+
+    private static void refuseAsClosed(ScriptedNode node, long seconds) throws Exception {
+        long nanos = seconds * 1_000_000_000;
+        node.reply(node.take(), Status.UNAVAILABLE, DETAIL | NO_EFFECT, out -> out.text("no copy").u8(0).u8(0).u8(1).uvarint(nanos));
     }
 
     private CompletableFuture<Reply> commit(int bytes) {

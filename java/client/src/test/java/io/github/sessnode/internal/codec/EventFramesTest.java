@@ -60,6 +60,17 @@ class EventFramesTest {
     }
 
     @Test
+    void closedFor() throws IOException {
+        assertEquals(7_000_000_000L, reply("Reply-closed").closedForNanos());
+        for (String other : List.of("Reply-unsure", "Reply-devices", "Reply-survey")) {
+            assertEquals(0, reply(other).closedForNanos());
+        }
+        Reader admin = new Reader(HexFormat.of().parseHex(golden("AdminReply-closed")));
+        assertEquals(Reply.ADMIN_FRAME_TYPE, admin.uvarint());
+        assertEquals(7_000_000_000L, Reply.ofAdmin(admin.record()).closedForNanos());
+    }
+
+    @Test
     void eventOfANewerKindIsSkippedAndATruncatedOneRefused() {
         assertNull(EventRecord.of(delivery(new Writer().raw(new byte[16]).u8(6))));
         assertThrows(MalformedException.class, () -> EventRecord.of(delivery(new Writer().raw(new byte[16]).u8(1))));

@@ -123,8 +123,7 @@ class FramesTest {
         for (String name : names("Reply")) {
             Reader in = new Reader(payload(name));
             new Reply(in);
-            // This client never asks for devices in a list, nor about the fields of a Redis key, and leaves those answers unread.
-            assertEquals(List.of("Reply-devices", "Reply-survey").contains(name), in.hasMore(), name);
+            assertFalse(in.hasMore(), name);
         }
     }
 
