@@ -17,7 +17,8 @@ type simNode struct {
 	core  *failover.Core
 	paths []*path // by the index of the receiver
 
-	copies []heldCopy // by slot
+	copies   []heldCopy               // by slot
+	servedAt map[uint32]time.Duration // by slot, when the last request that it served had arrived
 
 	up        bool
 	startedAt time.Duration
