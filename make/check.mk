@@ -112,7 +112,7 @@ scorecard: ## make one node ill in many ways, in virtual time, and check that th
 	GOGC=400 $(GO) test ./internal/harness/scorecard -v -cpu 1 -timeout 60m -run '^TestScorecard$$' -full $(ARGS)
 
 cells: ## draw SEEDS=1000 clusters and troubles from SEED=1 on, and check that each costs nothing once it has ended; two seconds each
-	SIM_FIRST=$(SEED) SIM_SEEDS=$(SEEDS) GOGC=400 $(GO) test ./internal/harness/scorecard -v -cpu 1 -timeout 0 -run '^TestDrawnCells$$' $(ARGS)
+	SIM_FIRST=$(SEED) SIM_SEEDS=$(SEEDS) GOGC=400 $(GO) test ./internal/harness/scorecard -v -cpu 1 -timeout 0 -run '^TestDrawn' $(ARGS)
 
 hundred: ## measure idle traffic and failover time with ten and NODES=100 nodes in virtual time; ten minutes of CPU time
 	$(GO) test ./node -run '^TestLargeCluster$$' -v -count 1 -timeout 60m -nodes $(NODES)

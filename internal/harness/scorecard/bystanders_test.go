@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -64,6 +65,16 @@ func (b bystanderCell) String() string {
 
 func (b bystanderCell) leavesMajority() bool { return 2*b.away < b.setup.nodes }
 
+// sparedFrom returns the time from which bystanders are judged. A minority begins its own wait with the first new request after it has noticed
+// the outage (G12). On a node, that request can be stuck for a timeout behind an earlier one, whose retries do not count.
+func (b bystanderCell) sparedFrom() time.Duration {
+	leavesMinority := 2*b.away > b.setup.nodes
+	if leavesMinority && b.setup.split == node.SplitAvailable && !b.hasProxy {
+		return sparedAfter + node.MinorityWaitDefault
+	}
+	return sparedAfter
+}
+
 func drawBystanders(seed uint64) bystanderCell {
 	random := rand.New(rand.NewPCG(seed, 2))
 	s := setup{
@@ -74,11 +85,26 @@ func drawBystanders(seed uint64) bystanderCell {
 	if s.hasDisks {
 		kinds = append(kinds, crashed, crashed)
 	}
-	long := milliseconds(12_000 + random.IntN(8000))
+	long := milliseconds(14_000 + random.IntN(6000))
 	return bystanderCell{
 		setup: s, kind: pick(random, kinds...), away: min(s.backups+1, s.nodes-1), lasts: pick(random, long, long, milliseconds(1000+random.IntN(3000))),
 		hasProxy: pick(random, false, true), isPipelined: pick(random, false, true),
 	}
+}
+
+func TestDrawnBystanders(t *testing.T) {
+	testenv.Slow(t)
+	if !testenv.HasSeedCount() {
+		t.Skip("make cells runs these")
+	}
+	isChosen := regexp.MustCompile(*like).MatchString
+	testenv.EachSeed(t, 100, func(t *testing.T, seed uint64) {
+		b := drawBystanders(seed)
+		if !isChosen(b.String()) {
+			t.Skip()
+		}
+		playBystanders(t, b)
+	})
 }
 
 func TestBystandersOfANodeAreSpared(t *testing.T) {
@@ -161,7 +187,7 @@ func (b bystanderCell) check(t *testing.T, clicks []*click) {
 		}
 		// Without a majority under guard no session is in reach, but the application's other pages still need its workers.
 		isBystander := c.hasCopyInReach || !mayServe
-		if c.at < sparedAfter || !isBystander {
+		if c.at < b.sparedFrom() || !isBystander {
 			continue
 		}
 		judged++

@@ -22,4 +22,8 @@
 //	safe      After the step, requests fail for no longer than a failover, and none after a restart.
 //	recovery  At most 1.5 times the missing data is copied, and no healthy node is evicted meanwhile.
 //	the end   Ten seconds after the trouble, no request fails, the nodes are ready, and no warning claims a loss.
+//
+// Each seed also draws an outage of all replicas of some slots, under a Redis client with four workers or one connection:
+//
+//	bystanders  From the eighth second on, 95 % of the clicks for other slots succeed within a second. A stall of 4 s fails no click.
 package scorecard
