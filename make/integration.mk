@@ -1,6 +1,6 @@
 # The tests with real applications, PostgreSQL, Prometheus and a browser.
 
-.PHONY: chaos-app-test integration-packages console-packages console-test applications-packages redis-applications redis-websockets redis-packages
+.PHONY: chaos-app-test visitors-test integration-packages console-packages console-test applications-packages redis-applications redis-websockets redis-packages
 .PHONY: redis-test redis-sites proxy-test direct-test sites-test standby-service-test start-pages-test archive-packages archive-test alerts-test dashboard-test alerts-record
 
 integration-packages: # all that the integration tests of .ci/run need from Debian, npm and PyPI, and Helm
@@ -73,7 +73,7 @@ redis-sites: build redis-packages # the part of redis-test that runs the sites
 proxy-test: build redis-packages ## those sites through sessnode proxy while a machine goes silent: no request may take over 1 s; and runaway scripts cause no failover; needs root and an idle machine
 	$(GO) test ./integration/failover -count 1 -timeout 5m -v -run '^TestAlone' -sessnode $(CURDIR)/bin/sessnode -alone
 
-direct-test: build redis-packages ## the settings for direct connections in docs/guide/redis.md while a machine goes silent; needs root
+direct-test: build redis-packages ## the settings of docs/operations/direct-connections.md while a machine goes silent; needs root
 	.ci/debian-packages haproxy:haproxy openssl:openssl
 	$(GO) test ./integration/failover -count 1 -timeout 10m -v -run '^TestDirectConnections$$' -sessnode $(CURDIR)/bin/sessnode -direct
 
@@ -90,6 +90,11 @@ chaos-app-test: build ## sessnode chaos app on the Express and Go examples, and 
 	.ci/debian-packages $(DEBIAN_NODE) curl:curl
 	$(MAKE) examples/redis/express/node_modules
 	$(GO) test ./integration/chaosapp -count 1 -timeout 20m -v -bin $(CURDIR)/bin $(ARGS)
+
+visitors-test: build ## measure what visitors notice when nodes fail, and compare it with docs/concepts/failures.md; needs an idle machine; three minutes
+	.ci/debian-packages $(DEBIAN_NODE)
+	$(MAKE) examples/redis/express/node_modules
+	$(GO) test ./integration/visitors -count 1 -timeout 20m -parallel 3 -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
 
 start-pages-test: build java-tools java tomcats ## follow the start pages and the production page, and take the sites through an outage; installs what they need (apt-get, root; npm; pip; Maven); ARGS='-run /laravel'
 	.ci/debian-packages $(DEBIAN_NODE) curl:curl unzip:unzip python3-venv php-cli php-redis php-sqlite3 php-laravel-framework \

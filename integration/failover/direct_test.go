@@ -19,10 +19,10 @@ import (
 	"github.com/sessnode/sessnode/internal/harness/webapp"
 )
 
-var direct = flag.Bool("direct", false, "test the lines of docs/guide/redis.md for direct connections")
+var direct = flag.Bool("direct", false, "test the lines of docs/operations/direct-connections.md for direct connections")
 
 const (
-	librariesPage = "../../docs/guide/redis.md"
+	librariesPage = "../../docs/operations/direct-connections.md"
 	authorityFile = "/etc/sessnode/ca.pem" // on the page
 	// silentFor is how long the machine is silent. It is below the time after which the kernel forgets a neighbour and reports it as
 	// unreachable, which it never does for a machine behind a router.

@@ -13,7 +13,7 @@ import (
 	"github.com/sessnode/sessnode/internal/redis/libraries"
 )
 
-// resultsPage has a row for each setup. The table on manualPage sums those up in a row for each name.
+// resultsPage has a row for each setup. The tables on manualPage sum those up.
 const (
 	resultsPage = "RESULTS.md"
 	manualPage  = "../../docs/reference/libraries.md"
@@ -24,8 +24,12 @@ const (
 	resultsHeader = "| Setup | Name | On Redis | On sessnode | Maximum age | What the application must add |\n|---|---|---|---|---|---|\n"
 	mergingHeader = "| Setup | Name | Rules to merge `theme` | Changes kept on Redis | Changes kept with merging | Races lost on Redis | " +
 		"Races lost with merging |\n|---|---|---|---|---|---|---|\n"
-	manualHeader = "| Name | Default prefix | Where to change it | Path of the user | Logout | Maximum age | Rules to merge `theme` | Note |\n" +
-		"|---|---|---|---|---|---|---|---|\n"
+
+	prefixesHeader = "| Name | Default prefix | Where to change it | Path of the user |\n|---|---|---|---|\n"
+	logoutsHeader  = "| Name | Logout | What your application must add |\n|---|---|---|\n"
+	errorsHeader   = "| Name | Remedy |\n|---|---|\n"
+	agesHeader     = "| Setup | Name | Maximum age |\n|---|---|---|\n"
+	rulesHeader    = "| Name | Rules to merge `theme` |\n|---|---|\n"
 )
 
 // These are the columns of the results.
@@ -39,7 +43,7 @@ const (
 // rulesColumn is a column of the results of merging.
 const rulesColumn = 2
 
-// TestManualListsTheLibraries needs no library. Only TestLibraries can check the results from which it makes the manual's table.
+// TestManualListsTheLibraries needs no library. Only TestLibraries can check the results from which it makes the manual's tables.
 func TestManualListsTheLibraries(t *testing.T) {
 	logouts := checkTable(t, resultsPage, resultsHeader, func(rows []string) []string {
 		for _, row := range rows {
@@ -53,24 +57,38 @@ func TestManualListsTheLibraries(t *testing.T) {
 	merges := checkTable(t, resultsPage, mergingHeader, func(rows []string) []string {
 		return withResult(t, mergingApplications(), rows, nil, "")
 	})
-	var want []string
-	for i := range libraries.All {
-		want = append(want, manualRow(&libraries.All[i], logouts, merges))
+	for header, want := range manualTables(logouts, merges) {
+		checkTable(t, manualPage, header, func([]string) []string { return want })
 	}
-	checkTable(t, manualPage, manualHeader, func([]string) []string { return want })
 }
 
-// manualRow describes a library, with its results from the rows of both tables on resultsPage.
-func manualRow(l *libraries.Library, logouts, merges []string) string {
-	note := summary(l, logouts, adviceColumn)
-	if l.GetEx != "" {
-		note = strings.TrimSpace(note + " `GETEX` needs " + l.GetEx + ".")
+// manualTables returns the rows of each table on manualPage by its header, given the rows of both tables on resultsPage.
+func manualTables(logouts, merges []string) map[string][]string {
+	tables := map[string][]string{}
+	add := func(header string, cells ...string) { tables[header] = append(tables[header], tableRow(cells...)) }
+	for i := range libraries.All {
+		l := &libraries.All[i]
+		add(prefixesHeader, code(l.Name), cmp.Or(code(l.Prefix), "none"), l.PrefixSetting, code(l.User))
+		logout, advice := summary(l, logouts, sessnodeColumn), summary(l, logouts, adviceColumn)
+		if logout != "holds" || advice != "" {
+			add(logoutsHeader, code(l.Name), logout, advice)
+		}
+		if l.ErrorAsLogout != "" {
+			add(errorsHeader, code(l.Name), l.ErrorAsLogout)
+		}
+		if rules := summary(l, merges, rulesColumn); rules != "" {
+			add(rulesHeader, code(l.Name), rules)
+		}
 	}
-	if l.ErrorAsLogout != "" {
-		note = strings.TrimSpace(note + " It takes an error for a logout, " + l.ErrorAsLogout + ".")
+	for _, row := range logouts {
+		cells := cellsOf(row)
+		// The guide to the maximum age says this of all sessions whose user is unknown.
+		age := strings.TrimSuffix(cells[ageColumn], ", counts from before the login")
+		if age != "holds" {
+			add(agesHeader, cells[0], cells[1], age)
+		}
 	}
-	return tableRow(code(l.Name), cmp.Or(code(l.Prefix), "none"), l.PrefixSetting, code(l.User),
-		summary(l, logouts, sessnodeColumn), summary(l, logouts, ageColumn), summary(l, merges, rulesColumn), note)
+	return tables
 }
 
 // summary joins the different results that the setups of a library have in a column.
@@ -78,8 +96,7 @@ func summary(l *libraries.Library, rows []string, column int) string {
 	var distinct []string
 	for _, row := range rows {
 		cells := cellsOf(row)
-		// The guide to the maximum age says this of all sessions whose user is unknown.
-		result := strings.TrimSuffix(cells[column], ", counts from before the login")
+		result := cells[column]
 		if cells[1] == code(l.Name) && !slices.Contains(distinct, result) {
 			distinct = append(distinct, result)
 		}

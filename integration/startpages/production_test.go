@@ -56,7 +56,7 @@ func TestProduction(t *testing.T) {
 	siteWithoutForms("ann").logIn(p.newDevice("Laptop"))
 	transcript := lines(production.take("Check that the rules work", "console"))
 	status := strings.TrimPrefix(transcript[0], "$ ") + " -config " + settings + " -node " + p.nodeAddr
-	anyMachine := strings.NewReplacer("web-1", `\S+`, `10\.0\.1\.1`, `\S+`, `v0\.7\.0`, `\S+`, "…", ".*", " ", " +")
+	anyMachine := strings.NewReplacer("web-1", `\S+`, `10\.0\.1\.1`, `\S+`, "…", ".*", " ", " +")
 	for _, line := range transcript[1:] {
 		p.awaitOutput(status, "(?m)^"+anyMachine.Replace(regexp.QuoteMeta(strings.Join(strings.Fields(line), " ")))+"$")
 	}

@@ -3,7 +3,7 @@ package libraries
 import "slices"
 
 // noRemedy is the ErrorAsLogout of a library that cannot be told to let errors through.
-const noRemedy = "and no setting prevents that"
+const noRemedy = "There is none."
 
 // Library is one row of the table. Its patterns have the syntax of session rules.
 type Library struct {
@@ -39,15 +39,12 @@ type Library struct {
 	Cookie Cookie
 	// User is the path to the user in a session, as in a user: rule. It is empty if the framework has no usual login.
 	User string
-	// GetEx says how to make the library read a session and restart its TTL with one GETEX, in Markdown. It is empty if it cannot.
-	GetEx string
 	// DeletingLogout is the code that an application must add to its logout, if the framework's usual logout rewrites the session
 	// instead of deleting it. Only a merge rule protects such a logout.
 	DeletingLogout string
 	// Gap says when a slow request still undoes a logout, if that is so for a reason which no line in the application removes.
 	Gap string
-	// ErrorAsLogout is set if the library is known to take an error of the store for a missing session. It continues a sentence that says so
-	// with the remedy, in Markdown.
+	// ErrorAsLogout is set if the library is known to take an error of the store for a missing session. It has the remedy, in Markdown.
 	ErrorAsLogout string
 
 	// Merging says how parallel writes to a session are merged, or why they cannot be.

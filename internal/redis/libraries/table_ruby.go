@@ -13,7 +13,7 @@ var rubyLibraries = []Library{{
 	Prefix: "_session_id:", PrefixSetting: "`namespace` of the cache store, followed by `:_session_id:`",
 	Sessions: []string{rackID},
 	IDs:      NeverReused, Cookie: RackCookie,
-	ErrorAsLogout: "unless you [override `failsafe`](../start/rails.md#connect-the-application)",
+	ErrorAsLogout: "[Override `failsafe`](../start/rails.md#connect-the-application).",
 	Merging:       Merging{Obstacle: marshalObstacle},
 }, {
 	// The library has no namespace unless the URL gives one. This is the one in its README.

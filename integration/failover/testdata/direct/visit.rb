@@ -1,11 +1,10 @@
 require "active_support/all"
-config = ActiveSupport::OrderedOptions.new
+require "redis"
 PAGE
-name, options = config.cache_store
-cache = ActiveSupport::Cache.lookup_store(name, **options, error_handler: ->(exception:, **) { warn "failed: #{exception}" })
+def SESSION_CACHE.failsafe(*, **) = yield
 loop do
-  warn "ok" if cache.write("direct", 1)
-rescue OpenSSL::SSL::SSLError, SystemCallError => error # Rails does not handle a broken TLS handshake, so that request fails.
+  warn "ok" if SESSION_CACHE.write("direct", 1)
+rescue Redis::BaseError, OpenSSL::SSL::SSLError, SystemCallError => error
   warn "failed: #{error}"
 ensure
   sleep 0.2
