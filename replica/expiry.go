@@ -43,7 +43,7 @@ func (s *Slot) expire(now Instant, r *record, fx *Effects) {
 	if model.IsProvisional(r.Newest) || r.Key().InQueue() { // an old copy that returns does no harm
 		ended.Until = s.tombstoneUntil(now, 0)
 	}
-	item := &logEntry{entry: Entry{Parts: []Part{{Session: ended}}}, backupsNeeded: s.backupCount(), expires: !ended.Key.InQueue()}
+	item := &logEntry{entry: Entry{Parts: []Part{{Session: ended}}}, backupsNeeded: s.backupCount(), expires: countsAsExpired(r.Newest)}
 	s.addExpiryEvent(now, item, r)
 	if len(item.entry.Parts) > 1 {
 		item.expiringBytes = item.entry.size()
@@ -51,6 +51,14 @@ func (s *Slot) expire(now Instant, r *record, fx *Effects) {
 		s.cfg.Upkeep.spend(eventCost * (len(item.entry.Parts) - 1))
 	}
 	s.append(now, item, fx)
+}
+
+// countsAsExpired reports whether the expiry of a version ends a session that an application has stored. Deleted Redis keys, locks, the copy
+// under a former id and the store's own records end by expiry too.
+func countsAsExpired(v *Session) bool {
+	_, isMoved := v.Get(model.AttrMoved)
+	isRemnant := isMoved || model.IsDeletion(v) || model.IsProvisional(v)
+	return !v.Key.InQueue() && model.CausesEvents(v) && !isRemnant
 }
 
 // handleDue expires or forgets a record that the expiry heap returned, or schedules it again.
