@@ -30,7 +30,8 @@ func reindexCommand(std *display.Streams) *ffcli.Command {
 		LongHelp: `Run the command after you have named a library or changed a user: rule, once all nodes and proxies have restarted. It reads
 the user out of each Redis session, so that lists, limits, SESSION.LOGOUT and the console find the older sessions too.
 
-It ends no session, changes no value or TTL, and is safe while the application runs. It fails if it finds no user at all.
+It ends no session, changes no value or TTL, and is safe while the application runs. It fails if the present rules
+find no user at all, and warns of sessions whose user only an earlier rule has found.
 Flags may also be given as SESSNODE_NODE and so on.
 
 EXAMPLES
@@ -50,6 +51,7 @@ EXAMPLES
 			done := std.Waiting("reading all sessions")
 			apps, err := reindex(ctx, finder)
 			done()
+			warnOfFormerUsers(std.Err, apps)
 			return cmp.Or(err, display.Print(std.Out, reindexReport{apps, err == nil}, *asJSON, printReindex))
 		},
 	}
@@ -66,6 +68,8 @@ type reindexedApp struct {
 	Sessions  int    `json:"sessions"` // Sessions counts the keys that have a user rule.
 	WithUser  int    `json:"with_user"`
 	Reindexed int    `json:"reindexed"`
+	// WithFormerUser counts the sessions whose user only an earlier rule has found. WithUser leaves them out.
+	WithFormerUser int `json:"with_former_user,omitempty"`
 }
 
 // reindex goes on with the other applications if one fails.
@@ -79,7 +83,7 @@ func reindex(ctx context.Context, finder *lookup.Finder) ([]reindexedApp, error)
 			err = cmp.Or(err, failure)
 			continue
 		}
-		done = append(done, reindexedApp{app, r.Read, r.WithUser, r.Unindexed})
+		done = append(done, reindexedApp{app, r.Read, r.WithUser, r.Unindexed, r.WithFormerUser})
 		isPartial = isPartial || r.Partial
 		hasUsers = hasUsers || r.WithUser > 0
 	}
@@ -91,6 +95,16 @@ func reindex(ctx context.Context, finder *lookup.Finder) ([]reindexedApp, error)
 		err = exit.Explain(replica.ErrNotFound, "no user was found: check -app, and compare the user: rule with a session in 'sessnode get'")
 	}
 	return done, err
+}
+
+func warnOfFormerUsers(w io.Writer, apps []reindexedApp) {
+	for _, a := range apps {
+		if a.WithFormerUser > 0 {
+			fmt.Fprintf(w, "WARNING: the present rule finds no user in %s of application %s in which an earlier rule found one. "+
+				"If new logins look the same, they get no user: compare the user: rule with a session in 'sessnode get'\n",
+				sessionCount(a.WithFormerUser), display.Quote(a.App))
+		}
+	}
 }
 
 func printReindex(w io.Writer, r reindexReport) error {

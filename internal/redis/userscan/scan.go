@@ -19,11 +19,14 @@ type Options struct {
 // Result is what a scan has found. It is valid beside an error.
 type Result struct {
 	Read      int      // Read counts the live keys that have a user rule.
-	WithUser  int      // WithUser counts those of them that have a user.
+	WithUser  int      // WithUser counts those of them in which that rule finds a user, or for which the application has named one.
 	Unindexed int      // Unindexed counts those that the index did not have under that user, apart from those in IDs.
 	IDs       []string // IDs has the sessions of Options.User.
 	Partial   bool     // Partial means that a member is unreachable, and may hold other sessions.
 	Groups    Groups
+
+	// WithFormerUser counts the keys whose user only an earlier rule has found. They stay in the index under that user.
+	WithFormerUser int
 }
 
 // WholeApp is the name of the group that has all sessions of an application.

@@ -92,7 +92,8 @@ func (u *userScan) visit(ctx context.Context, id string) error {
 			return stored
 		}
 		owner := u.space.rules.PresentOwner(key, v)
-		count = func() { u.count(v.Stored.Key.ID, owner.User, owner.User == stored.User) }
+		isShown := u.space.rules.ShowsUser(key, v)
+		count = func() { u.count(v.Stored.Key.ID, owner.User, owner.User == stored.User, isShown) }
 		if owner.User == stored.User || !u.options.Reindex {
 			return stored
 		}
@@ -135,14 +136,19 @@ func (u *userScan) noteInGroups(key string, v *datatype.Value) {
 	}
 }
 
-func (u *userScan) count(id, user string, isIndexed bool) {
+// count adds a session to the result. isShown is false if only an earlier rule has found its user.
+func (u *userScan) count(id, user string, isIndexed, isShown bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.result.Read++
 	if user == "" {
 		return
 	}
-	u.result.WithUser++
+	if isShown {
+		u.result.WithUser++
+	} else {
+		u.result.WithFormerUser++
+	}
 	if user == u.options.User {
 		u.result.IDs = append(u.result.IDs, id)
 	} else if !isIndexed {
