@@ -7,6 +7,17 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// markSpareCopy tells the store when the slot's replicas have everything that its copy holds.
+func (c *Core) markSpareCopy(s *slot, fx *replica.Effects) {
+	isUnused := s.data.Role() == replica.Absent && s.stored.state == storeKept
+	if !isUnused && !s.data.IsMerged() {
+		return
+	}
+	if save := s.data.MarkSpare(); save != nil {
+		fx.Saves = append(fx.Saves, save)
+	}
+}
+
 // dropUnusedCopy deletes a slot from disk once the node has not held it, and it has been fully replicated elsewhere, for
 // keepUnusedFor, and another disk has it.
 func (c *Core) dropUnusedCopy(now replica.Instant, s *slot, fx *replica.Effects) {

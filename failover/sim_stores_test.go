@@ -147,6 +147,9 @@ func (d *simStore) write(s *replica.Save, now, mono time.Duration) {
 		delete(d.copies, s.Slot)
 		delete(d.growing, s.Slot)
 		return
+	case s.Spare && d.copies[s.Slot] != nil:
+		d.copies[s.Slot].Spare = true
+		return
 	case s.Copy == nil:
 		return
 	case s.Begins:

@@ -11,6 +11,9 @@ import (
 // Role is this node's role in a slot.
 func (c *Core) Role(slot uint32) replica.Role { return c.slots[slot].data.Role() }
 
+// IsCovered reports whether this node has a stale copy of a slot that would add nothing to the primary's.
+func (c *Core) IsCovered(slot uint32) bool { return c.slots[slot].data.IsCovered() }
+
 // Sessions counts the live sessions that this node holds of a slot, and the bytes of their attributes.
 func (c *Core) Sessions(slot uint32) (sessions, bytes int) { return c.slots[slot].data.Sessions() }
 

@@ -28,3 +28,14 @@ func TestExpiryOfTheSameVersionIsNoConflict(t *testing.T) {
 		}
 	}
 }
+
+// A spare copy from the other side of a partition can still win against a write of this side, and nobody else would list that.
+func TestSpareCopyHidesOnlyItsOwnLosses(t *testing.T) {
+	written := func(name string, clock uint64, boot Boot) *Session {
+		return model.Written(Key{App: "shop", ID: "cart"}, []Change{{Name: name, Value: []byte("v")}}, Stamp{Clock: clock, Boot: boot})
+	}
+	spare, known := Merge(written("a", 10, 1), written("b", 40, 1)), Merge(written("a", 20, 2), written("b", 30, 2))
+	if got := withoutLossesOf(spare, conflicts(0, known, spare, 0)); len(got) != 1 || got[0].Attr != "b" {
+		t.Errorf("got the conflicts %v, want only that of b", got)
+	}
+}

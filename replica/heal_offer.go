@@ -60,10 +60,19 @@ func (s *Slot) KeepAfterMerge() { s.offering.keeps = s.role == Holder }
 // endMerge drops a stale copy that the primary has merged, unless the caller keeps it.
 func (s *Slot) endMerge() {
 	if s.offering.keeps {
-		s.offering.merged = true
+		s.offering.merged, s.isSpare = true, true
 	} else {
 		s.Drop()
 	}
+}
+
+// IsCovered reports whether the node is a stale replica whose copy would add nothing to that of the current primary.
+func (s *Slot) IsCovered() bool { return s.IsMerged() || s.isCoveredBy(s.claim.Primary) }
+
+// isCoveredBy reports whether the node is a stale replica that need not list its sessions to a primary. The primary that it followed last
+// has everything that it has.
+func (s *Slot) isCoveredBy(primary Boot) bool {
+	return s.role == Holder && primary == s.backup.lastPrimary || s.isSuperseded()
 }
 
 // isSuperseded reports whether the node is a stale replica whose acknowledged commits are all on the current replicas. Its
@@ -104,7 +113,7 @@ func (s *Slot) OfferNext(now Instant, to Boot, id uint64, fx *Effects) (sizeByte
 	if !s.Offers() || awaitsAnswer {
 		return 0
 	}
-	m := &Offer{Slot: s.num}
+	m := &Offer{Slot: s.num, Spare: s.isForgottenSpare()}
 	if o.to != to || o.unanswered {
 		repeatsFirstChunk := o.to == to && o.nextChunk == 1
 		if repeatsFirstChunk { // A late answer still counts, or a node with a round trip above offerRetrySoon would never get one.
@@ -116,8 +125,7 @@ func (s *Slot) OfferNext(now Instant, to Boot, id uint64, fx *Effects) (sizeByte
 		}
 		*o = offering{diverged: o.diverged, id: id, to: to, announced: o.announced && o.to == to, timeouts: timeouts, keeps: o.keeps}
 		m.Lineage = s.lineage
-		// The primary that a stale replica followed last has everything that the stale replica has.
-		o.listNext = (to != s.backup.lastPrimary || s.role == Backup) && s.Known()+s.requests.byID.Len() > 0 && !s.isSuperseded()
+		o.listNext = !s.isCoveredBy(to) && s.Known()+s.requests.byID.Len() > 0
 	} else {
 		if o.listNext {
 			o.listNext, o.keysLeft, o.requestsLeft = false, s.table.Keys(), s.offeredRequests(s.requests.all())
@@ -203,7 +211,7 @@ func (s *Slot) OfferReply(from Boot, m *OfferReply) {
 // FetchAt answers the read repair of one session. A node that offers nothing also sends an empty last chunk, for which
 // the primary may be waiting: another primary has merged the node's sessions, and was then outranked by this one.
 func (s *Slot) FetchAt(now Instant, from Boot, m *Fetch, fx *Effects) {
-	reply := &Fetched{Slot: s.num, Key: m.Key}
+	reply := &Fetched{Slot: s.num, Key: m.Key, Spare: s.isForgottenSpare()}
 	mayAsk := s.role == Holder && !s.IsMerged() || s.claim.Holds(from) // Another replica asks if its store has lost the values.
 	if r := s.table.Peek(m.Key); r != nil && mayAsk && !s.isSuperseded() {
 		isWarm := s.warmUp(now, r, fx)

@@ -77,6 +77,7 @@ type Slot struct {
 	unconfirmed    unconfirmed
 	lastUpkeep     time.Duration // lastUpkeep is the number of the upkeepEvery interval in which doUpkeep last finished.
 	heldUnder      Claim         // heldUnder is the claim under which the node got or followed its copy.
+	isSpare        bool          // isSpare means that a primary has merged this stale copy, in this run or an earlier one.
 	restored       *StoredCopy   // restored is the result of RestoredCopy.
 	restoredDigest uint64        // restoredDigest is the result of RestoredDigest while restored is set.
 

@@ -46,7 +46,7 @@ func (s *Slot) Unlearn(now Instant) {
 	if f == nil {
 		return
 	}
-	s.role, s.offering = Holder, f.offering
+	s.role, s.offering, s.isSpare = Holder, f.offering, f.offering.merged
 	s.heldUnder, s.lineage, s.epoch, s.newest = f.heldUnder, f.lineage, f.position.Epoch, f.newest
 	s.tail.reset(f.position.Seq)
 	s.backup.lastPrimary = f.lastPrimary

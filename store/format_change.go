@@ -29,6 +29,7 @@ const (
 	complete                  // the copy is complete now
 	removed                   // the slot's data is deleted
 	continuesBase             // a further body of the snapshot that the copy started with
+	spare                     // the complete copy is spare; releases before v0.11 ignore this flag
 )
 
 // Elements of a list begin with their kind.
@@ -55,7 +56,11 @@ func appendChange(b []byte, c *change) []byte {
 		}
 		return append(binary.AppendUvarint(append(b, membersElement), uint64(len(text))), text...)
 	}
-	b = append(b, slotElement, c.flags)
+	flags := c.flags
+	if flags&complete != 0 && c.about.Spare {
+		flags |= spare
+	}
+	b = append(b, slotElement, flags)
 	b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(c.slot)), uint64(c.size))
 	if c.flags&complete != 0 {
 		b = codec.AppendMessage(b, &replica.Answer{Round: uint64(c.about.Boot), Slots: []replica.AnsweredSlot{
@@ -129,6 +134,7 @@ func (c *change) readSlot(list *[]byte) error {
 	}
 	held := &a.Slots[0]
 	c.about = &replica.StoredCopy{Boot: replica.Boot(a.Round), Claim: held.Claim, Position: held.Position, Newest: held.Newest}
+	c.about.Spare = c.flags&spare != 0
 	return nil
 }
 

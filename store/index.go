@@ -73,6 +73,15 @@ func (c *slotCopy) bytes() (bytes int64) {
 	return bytes
 }
 
+// markSpare replaces the copy's description, which it shares with the save that has brought it.
+func (c *slotCopy) markSpare() {
+	if c.about != nil {
+		marked := *c.about
+		marked.Spare = true
+		c.about = &marked
+	}
+}
+
 // clear removes a copy from the index.
 func (s *Store) clear(c *slotCopy) {
 	for _, b := range c.bodies {
@@ -107,6 +116,10 @@ func (s *Store) takeCopy(c *change, b body) {
 	if c.flags&removed != 0 {
 		s.clear(&at.kept)
 		s.clear(&at.growing)
+		return
+	}
+	if c.flags == inSlot|spare {
+		at.kept.markSpare()
 		return
 	}
 	to := &at.kept

@@ -226,3 +226,36 @@ func TestChangesSinceEarlierVersions(t *testing.T) {
 	write(false, replica.Part{Session: session("a", "6")})
 	want("cart=6 ")
 }
+
+// The mark of a spare copy leaves its sessions alone, and lasts until a save describes the copy anew.
+func TestSpareCopy(t *testing.T) {
+	disk, config := storetest.NewMemory(), store.Config{Key: newKey(t), Node: "n1", Slots: 4}
+	s, _ := open(t, disk, config)
+	first, growing, again, held := save(2, session("a", "1")), save(2, session("b", "1")), save(2), save(2)
+	first.Begins = true
+	growing.Begins, growing.Complete = true, false
+	again.Copy.Spare = true
+	for _, step := range []struct {
+		name  string
+		saves []*replica.Save
+		want  bool
+	}{
+		{"a new copy", []*replica.Save{{Slot: 2, Spare: true}, first}, false},
+		{"the mark, while another copy grows", []*replica.Save{growing, {Slot: 2, Spare: true}}, true},
+		{"a save of the spare copy", []*replica.Save{again}, true},
+		{"a save as a replica", []*replica.Save{held}, false},
+	} {
+		if err := s.Write(now, step.saves); err != nil {
+			t.Fatal(err)
+		}
+		disk = disk.PowerCut()
+		var contents store.Contents
+		s, contents = open(t, disk, config)
+		if len(contents.Copies) != 1 || contents.Copies[0].Spare != step.want {
+			t.Errorf("after %s: got %+v, want one copy with Spare %t", step.name, contents.Copies, step.want)
+		}
+		if got, want := carts(t, s, now, 2), []string{"a=1 1m0s"}; !slices.Equal(got, want) {
+			t.Errorf("after %s: the slot has %q, want %q", step.name, got, want)
+		}
+	}
+}

@@ -72,6 +72,10 @@ func (s *Store) add(now replica.Instant, save *replica.Save) {
 		b.changes = append(b.changes, c)
 		*goal = noCopy
 		return
+	case save.Spare:
+		c.flags |= spare
+		b.changes = append(b.changes, c)
+		return
 	case save.Copy == nil:
 		return
 	case replaces:

@@ -72,6 +72,7 @@ func laterCopy(a, b replica.StoredCopy) replica.StoredCopy {
 		a, b = b, a
 	}
 	a.Newest = replica.Later(a.Newest, b.Newest)
+	a.Spare = a.Spare && b.Spare
 	return a
 }
 

@@ -11,6 +11,9 @@ const (
 	itemsMax    = 1 << 16 // itemsMax applies to one Offer, and also limits the indexes in one OfferReply.
 )
 
+// offerSpare stands for Spare in the flags of an Offer and of a Fetched.
+const offerSpare = 1 << 1
+
 func appendOffer(b []byte, m *replica.Offer, now time.Duration) []byte {
 	var space [replica.LineageMax]replica.Boot
 	boots := space[:0]
@@ -20,7 +23,7 @@ func appendOffer(b []byte, m *replica.Offer, now time.Duration) []byte {
 	b = appendUint32(b, m.Slot)
 	b = appendUvarint(b, m.Transfer)
 	b = appendUint32(b, m.Chunk)
-	b = append(b, bitIf(m.Last, chunkLast))
+	b = append(b, bitIf(m.Last, chunkLast)|bitIf(m.Spare, offerSpare))
 	b = appendParts(b, m.Parts, now)
 	b = appendRemembered(b, m.Requests)
 	b = appendLineage(appendBoots(b, boots), m.Lineage, boots)
@@ -40,10 +43,11 @@ func readOffer(r *reader) *replica.Offer {
 		Slot:     r.uint32("slot"),
 		Transfer: r.uvarint("transfer"),
 		Chunk:    r.uint32("chunk"),
-		Last:     r.byte("flags")&chunkLast != 0,
-		Parts:    readParts(r, nil),
-		Requests: readRemembered(r),
 	}
+	flags := r.byte("flags")
+	m.Last, m.Spare = flags&chunkLast != 0, flags&offerSpare != 0
+	m.Parts = readParts(r, nil)
+	m.Requests = readRemembered(r)
 	m.Lineage = readLineage(r, readBoots(r))
 	m.Items = readItems(r)
 	return m
@@ -100,13 +104,21 @@ func readFetch(r *reader) *replica.Fetch {
 
 func appendFetched(b []byte, m *replica.Fetched, now time.Duration) []byte {
 	b = appendKey(appendUint32(b, m.Slot), m.Key)
-	return appendRemembered(appendParts(b, m.Parts, now), m.Requests)
+	b = appendRemembered(appendParts(b, m.Parts, now), m.Requests)
+	if m.Spare {
+		b = append(b, offerSpare)
+	}
+	return b
 }
 
 func readFetched(r *reader) *replica.Fetched {
-	return &replica.Fetched{
+	m := &replica.Fetched{
 		Slot: r.uint32("slot"), Key: cloneKey(r.viewKey()), Parts: readParts(r, nil), Requests: readRemembered(r),
 	}
+	if r.more() {
+		m.Spare = r.byte("flags")&offerSpare != 0
+	}
+	return m
 }
 
 func appendCheck(b []byte, m *replica.Check) []byte {

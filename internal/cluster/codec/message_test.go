@@ -209,6 +209,10 @@ func TestDecodeSkipsTrailingFields(t *testing.T) {
 			if m.Epoch == 0 {
 				f.Payload = append(f.Payload, 0)
 			}
+		case *replica.Fetched:
+			if !m.Spare {
+				f.Payload = append(f.Payload, 0)
+			}
 		case *replica.HandOff:
 			if m.Accesses == nil { // They have no encoding but their absence, and another sample has them.
 				continue
@@ -304,6 +308,7 @@ func TestDecodeSkipsTrailingFieldsOfRecords(t *testing.T) {
 
 // endsEarlier has the payload sizes that older versions send, without the fields that were appended later.
 var endsEarlier = map[string][]int{
+	"Fetched-spare":       {478},
 	"Reply-devices":       {8, 9},
 	"Reply-closed":        {13, 14, 15},
 	"AdminReply-closed":   {2, 11},

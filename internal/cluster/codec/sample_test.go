@@ -195,6 +195,8 @@ func slotSamples() []sample {
 		}}},
 		{"Fetch", &replica.Fetch{Slot: 700, Key: sampleKey}},
 		{"Fetched", &replica.Fetched{Slot: 700, Key: sampleKey, Parts: parts[:1]}},
+		{"Offer-spare", &replica.Offer{Slot: 700, Transfer: 78, Chunk: 1, Parts: parts[:1], Spare: true}},
+		{"Fetched-spare", &replica.Fetched{Slot: 700, Key: sampleKey, Parts: parts[:1], Spare: true}},
 		{"Check", &replica.Check{Slot: 700, Epoch: 12, Seq: 345_680, Cut: sampleWall + 60_000, Digest: 0xf1f2f3f4f5f6f7f8}},
 		{"HandOff", &replica.HandOff{Slot: 700, Epoch: 12, Head: 4711, Locks: []replica.HeldLock{{
 			Key: sampleKey, Token: sampleStamp, Request: sampleRequest, Holder: "app1:8080", Left: 7 * time.Second,
