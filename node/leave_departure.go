@@ -131,18 +131,20 @@ type heldCopy struct {
 	sessions int
 	// replicas are the members that have the same sessions. There are none if this node's copy is stale and not merged yet.
 	replicas []replica.Boot
+	// isSpare means that the replicas have taken the slot over. A node keeps such a copy if too few members remain to replace it.
+	isSpare bool
 }
 
-// heldCopies lists the slots with sessions that the node has not handed over. Node.mu is held.
+// heldCopies lists the slots with sessions that the node still holds. Node.mu is held.
 func (n *Node) heldCopies() (held []heldCopy) {
 	for slot := range uint32(n.cfg.Slots) {
 		sessions, _ := n.core.Sessions(slot)
 		switch role := n.core.Role(slot); {
 		case role == replica.Learner, sessions == 0 && !n.core.Unread(slot):
-		case role == replica.Holder:
+		case role == replica.Holder && !n.core.IsCovered(slot):
 			held = append(held, heldCopy{sessions: sessions})
 		default:
-			held = append(held, heldCopy{sessions, n.core.Claim(slot).Replicas()})
+			held = append(held, heldCopy{sessions: sessions, replicas: n.core.Claim(slot).Replicas(), isSpare: role == replica.Holder})
 		}
 	}
 	return held
@@ -167,11 +169,12 @@ func (n *Node) judgeDeparture(held []heldCopy) Departure {
 		}
 	}
 	for _, h := range held {
-		if slices.ContainsFunc(h.replicas, n.core.Stays) {
-			d.ReplicatedSlots++
-		} else {
+		switch {
+		case !slices.ContainsFunc(h.replicas, n.core.Stays):
 			d.StrandedSlots++
 			d.StrandedSessions += h.sessions
+		case !h.isSpare:
+			d.ReplicatedSlots++
 		}
 	}
 	return d

@@ -30,17 +30,24 @@ func TestDeparture(t *testing.T) {
 		change          func(*node.Config)
 		before          func(*cluster)
 		signal          bool // Run's context ends, instead of a call to Drain
+		heirCrashes     bool // The second node crashes when it has taken over everything.
 		want            string
 		wantErr         error
 	}{
-		"one of three":           {nodes: 3, sessions: 40, want: node.SessionsHandedOver},
-		"alone and empty":        {nodes: 1, want: node.SessionsNone},
-		"alone":                  {nodes: 1, sessions: 40, want: node.SessionsLost, wantErr: node.ErrNotHandedOver},
-		"alone with a disk":      {nodes: 1, sessions: 40, disks: true, want: node.SessionsOnDisk},
-		"all drain":              {nodes: 2, sessions: 40, before: drainOthers, want: node.SessionsLost, wantErr: node.ErrNotHandedOver},
-		"all drain with disks":   {nodes: 2, sessions: 40, disks: true, before: drainOthers, want: node.SessionsOnDisk},
-		"the others are dead":    {nodes: 3, sessions: 40, before: func(c *cluster) { others(c, c.kill) }, want: node.SessionsUnknown, wantErr: node.ErrNotHandedOver},
-		"a minority with a disk": {nodes: 3, sessions: 40, disks: true, change: guarded, before: isolate, want: node.SessionsOnDisk, wantErr: node.ErrNotHandedOver},
+		"one of three":          {nodes: 3, sessions: 40, want: node.SessionsHandedOver},
+		"one of two":            {nodes: 2, sessions: 40, want: node.SessionsHandedOver},
+		"one of two with disks": {nodes: 2, sessions: 40, disks: true, want: node.SessionsHandedOver},
+		"one of three with two backups": {
+			nodes: 3, sessions: 40, want: node.SessionsHandedOver, change: func(cfg *node.Config) { cfg.Backups = 2 },
+		},
+		"one of two, whose heir crashes": {nodes: 2, sessions: 40, heirCrashes: true, want: node.SessionsUnknown, wantErr: node.ErrNotHandedOver},
+		"alone and empty":                {nodes: 1, want: node.SessionsNone},
+		"alone":                          {nodes: 1, sessions: 40, want: node.SessionsLost, wantErr: node.ErrNotHandedOver},
+		"alone with a disk":              {nodes: 1, sessions: 40, disks: true, want: node.SessionsOnDisk},
+		"all drain":                      {nodes: 2, sessions: 40, before: drainOthers, want: node.SessionsLost, wantErr: node.ErrNotHandedOver},
+		"all drain with disks":           {nodes: 2, sessions: 40, disks: true, before: drainOthers, want: node.SessionsOnDisk},
+		"the others are dead":            {nodes: 3, sessions: 40, before: func(c *cluster) { others(c, c.kill) }, want: node.SessionsUnknown, wantErr: node.ErrNotHandedOver},
+		"a minority with a disk":         {nodes: 3, sessions: 40, disks: true, change: guarded, before: isolate, want: node.SessionsOnDisk, wantErr: node.ErrNotHandedOver},
 		"at once": {
 			nodes: 3, sessions: 40, signal: true, want: node.SessionsReplicated,
 			change: func(cfg *node.Config) { cfg.DrainDeadline = node.LeaveAtOnce },
@@ -53,7 +60,11 @@ func TestDeparture(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			disks := newDisks(tt.nodes)
 			copies := min(tt.nodes, 2)
+			var beforeLeave func()
 			change := func(cfg *node.Config) {
+				if tt.heirCrashes {
+					cfg.BeforeLeave = func() { beforeLeave() }
+				}
 				if tt.disks {
 					disks.use(cfg)
 				}
@@ -63,9 +74,13 @@ func TestDeparture(t *testing.T) {
 				if cfg.Backups == node.NoBackups {
 					copies = 1
 				}
+				if cfg.Backups == 2 {
+					copies = 3
+				}
 			}
 			runCluster(t, tt.nodes, change, func(c *cluster) {
 				c.wait(10 * time.Second)
+				beforeLeave = func() { c.kill(1) }
 				m := c.nodes[0]
 				n := m.node
 				writeCopies(t, n, tt.sessions, copies)
