@@ -55,7 +55,7 @@ func TestWarnings(t *testing.T) {
 		{"draining", Status{Members: two, Backups: 1, Slots: SlotStatus{Reduced: 2}}, []string{
 			"2 slots have 1 copy fewer than configured, because 2 of 2 members are alive and 1 of them is draining: start another member",
 		}},
-		{"being restored", Status{Members: two, Backups: 1, Slots: SlotStatus{Reduced: 2, Short: 2}}, []string{
+		{"being restored", Status{Members: two, Backups: 1, Slots: SlotStatus{Reduced: 2, Short: 2, Restorable: 2}}, []string{
 			"2 slots have fewer copies than the live members allow: re-replication is under way, see progress",
 		}},
 		{"the rest", Status{Members: alive, MinMembers: 2, Slots: SlotStatus{Dead: 1}}, []string{

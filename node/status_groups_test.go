@@ -40,11 +40,13 @@ func (l *sharedLog) Write(b []byte) (int, error) {
 	return l.text.Write(b)
 }
 
-func (l *sharedLog) count(text string) int {
+func (l *sharedLog) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return strings.Count(l.text.String(), text)
+	return l.text.String()
 }
+
+func (l *sharedLog) count(text string) int { return strings.Count(l.String(), text) }
 
 func TestStatusFollowsABacklog(t *testing.T) {
 	var log sharedLog

@@ -13,6 +13,7 @@ type telemetry struct {
 	top           top
 	pauses        ownPauses
 	conflicts     conflicts
+	closed        closedWatch
 	drops         dropWatch
 	recentEvents  eventLog
 	slotPrimaries map[uint32]replica.Boot // slotPrimaries has each slot's primary as of the last publishLayout.
