@@ -149,3 +149,24 @@ func TestTimeoutCountsFromTheClosingOfTheSlot(t *testing.T) {
 		})
 	}
 }
+
+func TestOverdueRequestWaitsForNoSilentNode(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, f *fakeCluster) {
+		for _, n := range f.nodes {
+			n.says(func(*wire.Conn, *replica.Request) *replica.Reply {
+				return &replica.Reply{Result: replica.Result{Status: replica.StatusUnavailable, Detail: cutOffCause, ClosedFor: time.Minute}}
+			})
+		}
+		c := f.dial(f.config())
+		defer c.Close()
+		f.net.Isolate("10.0.0.1")
+		// Only the first request has to find out that the primary is silent.
+		for _, within := range []time.Duration{attemptTimeoutMin + 50*time.Millisecond, 50 * time.Millisecond} {
+			began := time.Now()
+			_, err := c.Load(closedslot.WithSharedTimeout(t.Context()), &replica.Load{Key: testKey})
+			if took := time.Since(began); took > within || !errors.Is(err, ErrUnavailable) {
+				t.Errorf("got %v after %v, want ErrUnavailable within %v", err, took, within)
+			}
+		}
+	})
+}

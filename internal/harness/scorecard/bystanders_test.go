@@ -3,6 +3,7 @@ package scorecard
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -121,6 +122,27 @@ func TestBystandersUnderGuardAreSpared(t *testing.T) {
 
 func TestShortStallIsBridged(t *testing.T) {
 	playKnownBystanders(t, bystanderCell{setup: setup{split: node.SplitAvailable}, kind: stalled, lasts: bridgedMax, hasProxy: true})
+}
+
+// The jars leave a list of devices, a login and a logout of a user to a node. A list needs every slot.
+func TestUserCommandsFailAtOnce(t *testing.T) {
+	testenv.Slow(t)
+	log := logOnFailure(t)
+	synctest.Test(t, func(t *testing.T) {
+		b := bystanderCell{setup: setup{nodes: 5, backups: 1, slots: drawnSlots}, kind: stalled, away: 2}
+		c := startCluster(t, b.setup, log)
+		store := (&site{cluster: c, log: slog.New(slog.DiscardHandler)}).dial(siteHost)
+		b.beginOutage(c)
+		defer b.endOutage(c)
+		time.Sleep(sparedAfter)
+		for _, do := range []string{"devices", "logout"} {
+			began := time.Now()
+			_, err := store.Admin(t.Context(), c.addrs[4], "user", `{"do":"`+do+`","app":"default","user":"ann","timeout_ms":4500}`)
+			if took := time.Since(began); took >= promptMax || !errors.Is(err, replica.ErrUnavailable) {
+				t.Errorf("%s: got %v after %v, want a refusal at once", do, err, took)
+			}
+		}
+	})
 }
 
 func playKnownBystanders(t *testing.T, b bystanderCell) {
