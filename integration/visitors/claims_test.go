@@ -24,7 +24,7 @@ type share struct{ least, most int }
 // shares has the page's words for them.
 var shares = map[string]share{
 	"": {}, "nobody": {},
-	"a third": {crowdSize / 6, crowdSize * 11 / 20},
+	"a third": {crowdSize / 8, crowdSize / 2},
 	"all":     {crowdSize, crowdSize}, "everybody": {crowdSize, crowdSize},
 }
 
@@ -127,6 +127,24 @@ func (c claim) breaches(s stack, got experience) (all []string) {
 	late := got.firstLogout.Round(time.Second) - c.logoutAfter
 	if c.logoutAfter > 0 && (late < 0 || late > logoutLateMax) {
 		add("the first visitor was logged out after %v, and the table says %v", got.firstLogout, c.logoutAfter)
+	}
+	if want.withErrors == shares["a third"] {
+		all = append(all, breachesOnceSettled(s, got)...)
+	}
+	return all
+}
+
+// breachesOnceSettled checks what the text below the table says of an outage after its first seconds.
+func breachesOnceSettled(s stack, got experience) (all []string) {
+	if len(got.lateErrors) == 0 || len(got.latePages) == 0 {
+		return []string{"the outage has not lasted, or has left no page working"}
+	}
+	if slow := got.latePages[len(got.latePages)*95/100]; slow > time.Second {
+		all = append(all, fmt.Sprintf("one in twenty of the other visitors' pages took %v or more, want at most a second", slow))
+	}
+	want := map[stack]time.Duration{goHandler: 5 * time.Second, redisLibrary: 0}[s]
+	if took := median(got.lateErrors).Round(time.Second); took != want {
+		all = append(all, fmt.Sprintf("the median error took %v, want %v", took, want))
 	}
 	return all
 }

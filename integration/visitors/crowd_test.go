@@ -16,8 +16,8 @@ import (
 const (
 	// crowdSize is so large that the visitors of two nodes are hardly ever too few or too many for the share "a third".
 	crowdSize = 150
-	// thinkTime passes between a page and the visitor's next click.
-	thinkTime = 3 * time.Second
+	// clickPeriod is the time between a visitor's clicks. A visitor who still waits for a page leaves a click out.
+	clickPeriod = 3 * time.Second
 	// settledAfter is the time into a failure by which the requests of its first seconds have timed out.
 	settledAfter = 8 * time.Second
 )
@@ -58,18 +58,25 @@ func logIn(t *testing.T, site string) *crowd {
 func (c *crowd) click(ctx context.Context) {
 	var all sync.WaitGroup
 	for i, v := range c.visitors {
-		all.Go(func() {
-			for pause := thinkTime * time.Duration(i) / crowdSize; ; pause = thinkTime {
-				select {
-				case <-ctx.Done():
-					return
-				case <-time.After(pause):
-					v.load(context.WithoutCancel(ctx), c.site)
-				}
-			}
-		})
+		first := time.Now().Add(clickPeriod * time.Duration(i) / crowdSize)
+		all.Go(func() { v.keepClicking(ctx, c.site, first) })
 	}
 	all.Wait()
+}
+
+// keepClicking keeps the visitor's rhythm, so that the crowd does not click all at once after a stall.
+func (v *visitor) keepClicking(ctx context.Context, site string, next time.Time) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Until(next)):
+		}
+		v.load(context.WithoutCancel(ctx), site)
+		for !next.After(time.Now()) {
+			next = next.Add(clickPeriod)
+		}
+	}
 }
 
 func (v *visitor) load(ctx context.Context, site string) {
@@ -87,7 +94,8 @@ type experience struct {
 	loggedOut   int           // loggedOut counts those who were taken for a guest.
 	firstLogout time.Duration // firstLogout counts from the beginning of the failure.
 
-	// These are the sorted times of the clicks from settledAfter until the end of the failure.
+	// These are the sorted times of the clicks from settledAfter until the end of the failure: those that failed, and those of the
+	// visitors who never got an error.
 	lateErrors, latePages []time.Duration
 }
 
@@ -95,7 +103,8 @@ type experience struct {
 func (c *crowd) noticed(began time.Time, lasted time.Duration) (e experience) {
 	var logouts []time.Duration
 	for _, v := range c.visitors {
-		if slices.ContainsFunc(v.clicks, func(c click) bool { return c.failed }) {
+		hasErrors := slices.ContainsFunc(v.clicks, func(c click) bool { return c.failed })
+		if hasErrors {
 			e.withErrors++
 		}
 		if i := slices.IndexFunc(v.clicks, func(c click) bool { return c.guest }); i >= 0 {
@@ -108,7 +117,7 @@ func (c *crowd) noticed(began time.Time, lasted time.Duration) (e experience) {
 			case sentAfter < settledAfter || sentAfter > lasted:
 			case one.failed:
 				e.lateErrors = append(e.lateErrors, one.took)
-			default:
+			case !hasErrors:
 				e.latePages = append(e.latePages, one.took)
 			}
 		}
@@ -124,7 +133,7 @@ func (c *crowd) noticed(began time.Time, lasted time.Duration) (e experience) {
 
 func (e experience) String() string {
 	return fmt.Sprintf("longest wait %.1f s; of %d visitors, %d got errors and %d were logged out, the first after %.1f s; "+
-		"later, the median error took %.2f s, and the median page %.2f s", e.longestWait.Seconds(), crowdSize, e.withErrors, e.loggedOut,
+		"later, the median error took %.2f s, and the median page of the others %.2f s", e.longestWait.Seconds(), crowdSize, e.withErrors, e.loggedOut,
 		e.firstLogout.Seconds(), median(e.lateErrors).Seconds(), median(e.latePages).Seconds())
 }
 

@@ -81,7 +81,7 @@ func (f failure) happenTo(t *testing.T, nodes child.Group, crowds map[stack]*cro
 	for _, c := range crowds {
 		clicking.Go(func() { c.click(ctx) })
 	}
-	time.Sleep(thinkTime) // By then every visitor clicks, and the disks have the logins.
+	time.Sleep(clickPeriod) // By then every visitor clicks, and the disks have the logins.
 
 	began := time.Now()
 	for _, p := range nodes[:f.nodes] {
