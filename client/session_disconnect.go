@@ -62,6 +62,9 @@ func (s *Session) acquire(ctx context.Context, key replica.Key, o LockOptions) (
 	return Acquire(lasting, store, key, o)
 }
 
+// hasVisitorLeft reports whether the request was cancelled or has timed out, so that its response may reach nobody.
+func (s *Session) hasVisitorLeft() bool { return s.requestErr() != nil }
+
 // isCancelledByVisitor reports whether ctx is cancelled together with the request.
 func (s *Session) isCancelledByVisitor(ctx context.Context) bool {
 	return errors.Is(ctx.Err(), context.Canceled) && errors.Is(s.requestErr(), context.Canceled)

@@ -23,13 +23,17 @@ func (s *Session) maintain(ctx context.Context) {
 		return
 	}
 	now := s.manager.now()
-	former, _ := st.base.Get(model.AttrFormer)
+	former, hasFormer := st.base.Get(model.AttrFormer)
 	_, deferred := st.base.Get(model.AttrUndo)
 	_, moved := st.base.Get(model.AttrMovedFrom)
+	isUnclaimed := sessions.IsUnclaimed(st.base)
 	commit := st.commit(s.manager, st.id)
 	s.mu.Unlock()
 
-	if seen {
+	if isUnclaimed {
+		commit.Changes = append(commit.Changes, sessions.Claim())
+	}
+	if hasFormer {
 		commit.Changes = append(commit.Changes, replica.Change{Name: model.AttrFormer, Delete: true})
 	}
 	if deferred {
@@ -47,7 +51,10 @@ func (s *Session) maintain(ctx context.Context) {
 		return
 	}
 	s.maintenanceDone(commit, stamp, sends)
-	if seen && !deferred {
+	if hasFormer && moved {
+		s.manager.endOtherSuccessors(ctx, commit.Key.ID, string(former))
+	}
+	if hasFormer && !deferred {
 		s.manager.expireFormer(ctx, *commit, string(former))
 	}
 }
@@ -64,8 +71,8 @@ func (s *Session) maintenanceDue() (seen, sends bool) {
 	if st.base == nil || st.discarded || st.passive || !slices.Contains(s.carried, st.id) {
 		return false, false
 	}
-	_, seen = st.base.Get(model.AttrFormer)
-	return seen, st.needsRefresh(s.manager, s.manager.now())
+	_, hasFormer := st.base.Get(model.AttrFormer)
+	return hasFormer || sessions.IsUnclaimed(st.base), st.needsRefresh(s.manager, s.manager.now())
 }
 
 // maintenanceDone applies the commit of maintain to the request's state.
@@ -81,6 +88,17 @@ func (s *Session) maintenanceDone(commit *replica.Commit, stamp replica.Stamp, s
 	if sent {
 		st.idUpdate = idUpdate{id: st.id}
 	}
+}
+
+// endOtherSuccessors ends the sessions of the earlier clicks on Login, now that the browser has shown the id that it got. Otherwise they would
+// remain as a device after its logout.
+func (m *Manager) endOtherSuccessors(ctx context.Context, id, former string) {
+	kept, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: former}, Peek: true})
+	if err != nil {
+		return
+	}
+	others := slices.DeleteFunc(sessions.SuccessorsIn(kept), func(other string) bool { return other == id })
+	_, _ = m.user("").EndUnclaimed(ctx, others, "") // If that fails, they still give way at a limit.
 }
 
 // expireFormer ends the copy under a former id, which is no longer valid but would still be listed. It lets the copy expire, because

@@ -75,6 +75,11 @@ func undoOf(base *replica.Session, changes []replica.Change, now time.Time, grac
 	return replica.Change{Name: model.AttrUndo, Value: value}
 }
 
+// hasUndo reports whether a commit has deferred the copy.
+func hasUndo(commit *replica.Commit) bool {
+	return slices.ContainsFunc(commit.Changes, func(c replica.Change) bool { return c.Name == model.AttrUndo && !c.Delete })
+}
+
 // deferredCopy returns the copy that a successor's login deferred. There is none if it would have expired by now, or after another
 // commit to the successor, because the undo record does not cover that commit.
 func deferredCopy(next *replica.Session, now time.Time) (c formerCopy, ok bool) {

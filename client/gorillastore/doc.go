@@ -29,7 +29,12 @@
 // To show a flash message after a logout, restore MaxAge, add the message and save again. That begins a new session, which has only the
 // message. To save other values too, or a message under another key than gorilla's default, clear Session.Values before the logout.
 //
-// To change the session id, for example at login, clear Session.ID before Save. The old id stops working at the same moment.
+// Unlike the cookie of a CookieStore, a copy of the id opens whatever the session holds later. So a login must get a new id. With
+// [Config.UserKey] it does, and otherwise the handler must ask for one. The old id stops working at the same moment:
+//
+//	session.ID = "" // Save then chooses a new id.
+//	session.Values["user"] = user
+//	err = session.Save(r, w)
 //
 // With [Config.UserKey], the store lists a user's devices, logs them out and limits their number. A Save that sets or changes that value is
 // a login, and one that removes it is a logout. A refused login stores nothing, and fails with client.ErrUserLimit or client.ErrUserBlocked.
@@ -38,7 +43,7 @@
 // Every session that has the user counts as a device, whatever its name. If a browser has it in several sessions, keep all but one of them
 // in a second store without UserKey.
 //
-// For github.com/gin-contrib/sessions, the store needs one more method, and a login must clear the id as above. The section on gin in
+// For github.com/gin-contrib/sessions, the store needs one more method, and a login needs a new id as above. The section on gin in
 // docs/guide/sessions-in-go.md shows both.
 //
 // The caller closes the client. The store does not encrypt values, and cannot read sessions written by other gorilla stores.

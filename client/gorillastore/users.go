@@ -83,11 +83,11 @@ func (s *Store) look(ctx context.Context, id, name string) (adapter.Found, error
 }
 
 // commit sends a change of the values, whose owners before and after it are given.
-func (s *Store) commit(ctx context.Context, c replica.Commit, before, after adapter.Owner) error {
+func (s *Store) commit(ctx context.Context, c replica.Commit, before, after adapter.Owner, by adapter.Visit) error {
 	if s.users == nil {
 		return s.target.Commit(ctx, c)
 	}
-	return s.users.Commit(ctx, c, before, after)
+	return s.users.Save(ctx, c, before, after, by)
 }
 
 // ownerInStored is ownerIn for a stored session. It decodes no other value.

@@ -21,12 +21,13 @@
 // # Users
 //
 // With [Config.UserKey], the store lists a user's devices, logs them out and limits their number. A commit that sets or changes that value
-// is a login, and one that removes it is a logout. A refused login stores nothing. Its error, client.ErrUserLimit or client.ErrUserBlocked,
-// is passed to SessionManager.ErrorFunc, after which scs still sends what the handler writes. To answer with a page of your own, call
-// SessionManager.Commit in the handler, and remove the user again after an error.
+// is a login, and one that removes it is a logout. The error of a refused login, client.ErrUserLimit or client.ErrUserBlocked, is passed
+// to SessionManager.ErrorFunc, after which scs still sends what the handler writes. RenewToken has deleted the guest's session by then. To keep
+// its values and answer with a page of your own, call SessionManager.Commit in the handler, and remove the user again after an error.
 //
-// scs does not tell a store which token a new one replaces. So RenewToken counts as a login too: the device gets a new handle, and a block
-// refuses it. Log out with Destroy or RenewToken, because a slow request can write back a user that was only removed.
+// RenewToken deletes the old token long before scs stores the new one. So it counts as a login too: the device gets a new handle, and a block
+// refuses it, unless that logout has spared the session. Log out with Destroy or RenewToken, because a slow request can write back a user
+// that was only removed.
 //
 // The caller closes the client.
 package scsstore

@@ -21,7 +21,8 @@ type Config struct {
 	Durability replica.Durability // Durability selects the copies that a write waits for. The default is all.
 
 	// UserKey names the value that holds a session's user, and so enables [Store.Devices], [Store.LogOut] and UserLimit. The value must be
-	// a string, a number or an encoding.TextMarshaler, and its text is the user's name. A zero value, such as 0, means no user.
+	// a string, a number or an encoding.TextMarshaler. The user's name is that string or the number in decimal, whatever methods its type
+	// has, and otherwise the result of MarshalText. A zero value, such as 0, means no user.
 	UserKey string
 	// LabelKey may name a value that describes the session in [Store.Devices]. Its text is shortened to 256 bytes.
 	LabelKey string
@@ -65,6 +66,7 @@ type Store struct {
 	users             *adapter.Users // users is nil without Config.UserKey.
 	manager           *scs.SessionManager
 	userKey, labelKey string
+	deleted           deletions
 }
 
 // errNoToken is not expected from scs, which gives every session a token before it commits.
@@ -98,7 +100,7 @@ func (s *Store) FindCtx(ctx context.Context, token string) (b []byte, found bool
 	return b, found, nil
 }
 
-// CommitCtx stores a copy of b under a token until expiry. Errors: replica.ErrDestroyed if the token was deleted;
+// CommitCtx stores a copy of b under a token until expiry. Errors: replica.ErrDestroyed if the session has ended;
 // replica.ErrTooLarge if b or the time until expiry exceeds the cluster's limits; client.ErrUserLimit or client.ErrUserBlocked if a
 // login is refused; replica.ErrBadRequest if the user is of another type than Config.UserKey allows; otherwise those of the store.
 func (s *Store) CommitCtx(ctx context.Context, token string, b []byte, expiry time.Time) error {
@@ -119,7 +121,13 @@ func (s *Store) write(ctx context.Context, token string, b []byte, lifetime time
 	if err != nil {
 		return err
 	}
-	return s.users.Write(ctx, token, b, lifetime, owner)
+	request := s.requestIn(ctx)
+	by := adapter.Visit{HasLeft: func() bool { return ctx.Err() != nil }, Former: s.deleted.by(request)}
+	err = s.users.WriteFor(ctx, by, token, b, lifetime, owner)
+	if err == nil && owner.User != "" {
+		s.deleted.forget(request)
+	}
+	return err
 }
 
 // DeleteCtx deletes a token permanently. An unknown token is not an error.
@@ -127,8 +135,9 @@ func (s *Store) write(ctx context.Context, token string, b []byte, lifetime time
 // scs passes the empty token if it found no session. While a member is unreachable, that fails with client.ErrPartial, because the
 // member may hold the visitor's session.
 //
-// With Config.UserKey, it fails with replica.ErrDestroyed if a user's token was logged out or renewed while the request ran. That stops
-// RenewToken from bringing the session back. Destroy gets the same error, because a store cannot tell the two apart.
+// With Config.UserKey, RenewToken cannot bring back a user's session that was logged out or renewed while the request ran. The deletion
+// succeeds, so that a second logout does, but the request's commit fails with replica.ErrDestroyed if it has a user. If ctx has no session of
+// Config.Manager, the deletion itself fails with that error.
 func (s *Store) DeleteCtx(ctx context.Context, token string) (err error) {
 	switch {
 	case token == "", token == hashedEmptyToken:
@@ -136,12 +145,24 @@ func (s *Store) DeleteCtx(ctx context.Context, token string) (err error) {
 	case s.users == nil:
 		err = s.target.Delete(ctx, token)
 	case ctx.Value(endedKey{}) == nil:
-		err = s.users.Delete(ctx, token)
+		err = s.deleteWithUser(ctx, token)
 	}
 	if err != nil {
 		return fmt.Errorf("scsstore: delete: %w", err)
 	}
 	return nil
+}
+
+func (s *Store) deleteWithUser(ctx context.Context, token string) error {
+	request := s.requestIn(ctx)
+	if request == nil {
+		return s.users.Delete(ctx, token)
+	}
+	former, err := s.users.Replace(ctx, token)
+	if err == nil {
+		s.deleted.add(request, former)
+	}
+	return err
 }
 
 // AllCtx returns the values of all live tokens. It loads one session after the other. Errors: client.ErrPartial while a member is

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/alexedwards/scs/v2"
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/client/internal/adapter"
 )
@@ -26,13 +27,16 @@ func (s *Store) EndDevice(ctx context.Context, user, handle string) (bool, error
 	if err != nil {
 		return found, fmt.Errorf("scsstore: end device: %w", err)
 	}
+	if s.deleted.by(s.requestIn(ctx)).IsDevice(user, handle) && s.endRenewed(ctx, user) {
+		found = true
+	}
 	return found, nil
 }
 
 // Logout is the argument of [Store.LogOut].
 type Logout struct {
 	User string
-	// Keep spares the session in the context. If the handler has renewed its token and Block is set, call SessionManager.Commit first.
+	// Keep spares the session in the context, also if the handler calls RenewToken before or after the logout.
 	Keep bool
 	// Block is for how long afterwards the user's logins fail with client.ErrUserBlocked, at most 24 hours. It also stops a request that
 	// had called RenewToken just before the logout. It replaces an earlier block, unless it is zero.
@@ -43,11 +47,48 @@ type Logout struct {
 // SessionManager.Destroy. It fails with errors.ErrUnsupported without Config.UserKey, and otherwise like [client.Manager.LogOut].
 // After an error some sessions may remain, and the call can be repeated.
 func (s *Store) LogOut(ctx context.Context, l Logout) (int, error) {
-	ended, err := s.users.LogOut(ctx, l.User, s.callerIn(ctx), l.Keep, l.Block)
+	needsPass := l.Keep && l.Block > 0 && s.hasUser(ctx, l.User)
+	var commitErr error
+	if needsPass && s.manager.Status(ctx) == scs.Modified {
+		_, _, commitErr = s.manager.Commit(ctx) // A new token must be stored before the block begins.
+	}
+	caller := s.callerIn(ctx)
+	caller.NeedsPass = needsPass
+	ended, err := s.users.LogOut(ctx, l.User, caller, l.Keep, l.Block)
 	if err != nil {
 		return ended, fmt.Errorf("scsstore: log out: %w", err)
 	}
+	if commitErr != nil {
+		return ended, fmt.Errorf("scsstore: the other sessions have ended, but this one could not be kept: %w", commitErr)
+	}
+	if !l.Keep && s.endRenewed(ctx, l.User) {
+		ended++
+	}
 	return ended, nil
+}
+
+// endRenewed ends the session in ctx if RenewToken has taken it from a user's devices, and reports whether it has. Until its commit, no
+// listing has that session. A request that logs the user in has no such session, and keeps its login.
+func (s *Store) endRenewed(ctx context.Context, user string) bool {
+	isRenewed := s.deleted.by(s.requestIn(ctx)).User == user && s.hasUser(ctx, user)
+	if isRenewed {
+		s.forgetSession(ctx)
+	}
+	return isRenewed
+}
+
+// hasUser reports whether ctx has a session whose values name a user.
+func (s *Store) hasUser(ctx context.Context, user string) bool {
+	if s.requestIn(ctx) == nil {
+		return false
+	}
+	owner, err := adapter.OwnerOf(s.manager.Get(ctx, s.userKey), nil)
+	return err == nil && owner.User != "" && owner.User == user
+}
+
+// forgetSession lets the request continue as after SessionManager.Destroy, once its session has ended.
+func (s *Store) forgetSession(ctx context.Context) {
+	_ = s.manager.Destroy(context.WithValue(ctx, endedKey{}, true)) // It fails only if DeleteCtx does, which has nothing to do.
 }
 
 // endedKey is the context key that tells [Store.DeleteCtx] that this store has just ended the session.
@@ -55,11 +96,9 @@ type endedKey struct{}
 
 // callerIn returns the session that scs has put into a context, if there is one.
 func (s *Store) callerIn(ctx context.Context) adapter.Caller {
-	if s.users == nil {
+	if s.requestIn(ctx) == nil {
 		return adapter.Caller{}
 	}
-	// Token panics outside a request. Load keeps the session of a context that has one, and otherwise adds an empty one without failing.
-	ctx, _ = s.manager.Load(ctx, "")
 	token := s.manager.Token(ctx)
 	if token == "" {
 		return adapter.Caller{}
@@ -67,9 +106,7 @@ func (s *Store) callerIn(ctx context.Context) adapter.Caller {
 	if s.manager.HashTokenInStore {
 		token = hashed(token)
 	}
-	return adapter.Caller{ID: adapter.ID(token), Ended: func() {
-		_ = s.manager.Destroy(context.WithValue(ctx, endedKey{}, true)) // It fails only if DeleteCtx does, which has nothing to do.
-	}}
+	return adapter.Caller{ID: adapter.ID(token), Ended: func() { s.forgetSession(ctx) }}
 }
 
 // ownerIn returns the user and the label in an encoded session.

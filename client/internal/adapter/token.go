@@ -17,6 +17,7 @@ import (
 const (
 	valueName = "value" // valueName holds what was written under the token.
 	tokenName = "token" // tokenName holds the token itself, for All.
+	passName  = "pass"  // passName holds the secret with which a spared session gets a new token while its user is blocked.
 )
 
 // upsertsMax limits the attempts of a write that competes with others for creating the session.

@@ -48,10 +48,56 @@ func (t Target) Users(s UserSettings) (*Users, error) {
 	return nil, nil
 }
 
-// Commit is [Target.Commit] for a change of the values that turns the owner before into after. If that is a login, it can also fail with
-// client.ErrUserLimit or client.ErrUserBlocked.
+// Visit describes the request that changes a session.
+type Visit struct {
+	// HasLeft may be nil. Otherwise it reports whether the response may reach nobody.
+	HasLeft func() bool
+	// Former is the session that a new one replaces. A commit that renews the id itself needs none.
+	Former Former
+}
+
+// Former is a session whose values a request stores under a new id. The zero value stands for none.
+type Former struct {
+	ID string
+	// User is empty if the session had none, or if that is not known.
+	User string
+	// HadEnded means that a user's session was logged out or renewed from elsewhere while the request ran.
+	HadEnded bool
+
+	isImposed bool   // isImposed means that it was not ended by one of its own requests.
+	handle    string // handle is that of the session's device.
+	pass      string // pass is the value of passName.
+}
+
+// wouldReturn reports whether a login of user could bring back a session that has ended. Another user may follow a logout in the same browser.
+func (f Former) wouldReturn(user string) bool {
+	isOtherUser := f.User != "" && f.User != user
+	return f.HadEnded && (f.isImposed || !isOtherUser)
+}
+
+// Commit is [Users.Save] as the adapters of v0.10 call it.
 func (u *Users) Commit(ctx context.Context, c replica.Commit, before, after Owner) error {
-	return u.commit(ctx, c, before, after, sessions.Login{Limit: u.limit, Fresh: c.Create})
+	return u.Save(ctx, c, before, after, Visit{})
+}
+
+// Save is [Target.Commit] for a change of the values that turns the owner before into after. If that is a login, it can also fail with
+// client.ErrUserLimit or client.ErrUserBlocked.
+//
+// The values of a former session that had ended may be saved without a user, as a second click on Logout does. With its user, they must take
+// the place of a first click whose visitor has left. Otherwise the error is replica.ErrDestroyed.
+func (u *Users) Save(ctx context.Context, c replica.Commit, before, after Owner, by Visit) error {
+	login := sessions.Login{Limit: u.limit, Fresh: c.Create, Former: by.Former.ID, IsRepeat: by.Former.wouldReturn(after.User)}
+	if c.Renew != "" {
+		login.Former = c.Key.ID
+	}
+	if c.Create || c.Renew != "" {
+		login.HasLeft = by.HasLeft
+	}
+	if by.Former.pass != "" && by.Former.User == after.User {
+		login.Pass = by.Former.pass
+		c.Changes = append(slices.Clip(c.Changes), replica.Change{Name: passName, Value: []byte(login.Pass)})
+	}
+	return u.commit(ctx, c, before, after, login)
 }
 
 // loginTimeout bounds a login, which may wait for a failover and for the user's other logins.
@@ -61,13 +107,33 @@ func (u *Users) commit(ctx context.Context, c replica.Commit, before, after Owne
 	ctx, release := outlastVisitor(ctx)
 	defer release()
 	c.Changes = append(slices.Clip(c.Changes), before.changesTo(after)...)
-	if after.User == "" || after.User == before.User {
+	if after.User == "" {
 		return u.target.commit(ctx, c)
+	}
+	if after.User == before.User {
+		err := u.target.commit(ctx, c)
+		if err == nil && login.HasLeft != nil && login.HasLeft() {
+			u.user(after.User).MarkUnclaimed(ctx, c.Renew, login.Former)
+		}
+		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
 	login.ID, login.NewID = c.Key.ID, c.Renew
 	return u.user(after.User).LogIn(ctx, login, func(string) error { return u.target.commit(ctx, c) })
+}
+
+// MayRepeat reports whether a commit that failed with replica.ErrDestroyed may be a second click: it is a logout, or a login whose session
+// another request has renewed. The caller may then save its values as a new session, with the [Visit.Former] that it has loaded.
+func (u *Users) MayRepeat(ctx context.Context, c replica.Commit, before, after Owner) bool {
+	if after.User == "" {
+		return before.User != ""
+	}
+	if c.Renew == "" {
+		return false
+	}
+	fate, err := sessions.FateOf(ctx, u.target.Store, replica.Key{App: u.target.App, ID: c.Key.ID})
+	return err == nil && fate == sessions.Renewed
 }
 
 // correctionsMax limits the attempts of a correction that competes with writes.
@@ -84,6 +150,9 @@ func (u *Users) Look(ctx context.Context, id string, shownIn func(*replica.Sessi
 		if err != nil || f.Session == nil {
 			return f, err
 		}
+		if sessions.IsUnclaimed(f.Session) {
+			u.claim(ctx, f.Session.Key)
+		}
 		shown, isKnown := shownIn(f.Session)
 		if !isKnown || shown == storedOwner(f.Session) {
 			return f, nil
@@ -99,6 +168,12 @@ func (u *Users) Look(ctx context.Context, id string, shownIn func(*replica.Sessi
 		}
 		return f, nil
 	}
+}
+
+// claim records that a session's id has reached its browser. If that fails, the next load tries again.
+func (u *Users) claim(ctx context.Context, key replica.Key) {
+	c := replica.Commit{Key: key, Peek: true, Changes: []replica.Change{sessions.Claim()}}
+	_ = u.target.Commit(sessions.Tolerate(ctx, sessions.AnyFailure), c)
 }
 
 // correct gives a loaded session the owner that its values show, unless it has changed since. It fails with replica.ErrDestroyed if it has

@@ -2,6 +2,7 @@ package adapter
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,6 +21,8 @@ var errNoUsers = fmt.Errorf("%w: the store knows no users: set Config.UserKey", 
 type Caller struct {
 	ID    string
 	Ended func() // Ended may be nil. Otherwise it is called when a logout has ended this session.
+	// NeedsPass means that a new token counts as a login, which the block of a logout that spares this session must let through.
+	NeedsPass bool
 }
 
 // Devices is [client.Manager.Devices].
@@ -54,7 +57,20 @@ func (u *Users) LogOut(ctx context.Context, user string, by Caller, keep bool, b
 	if keep {
 		o.Keep = func() string { return by.ID }
 	}
+	if u != nil && keep && block > 0 && by.NeedsPass {
+		o.Pass = u.givePass(ctx, by.ID)
+	}
 	return u.end(ctx, user, by, func(ctx context.Context, user sessions.User) (sessions.Outcome, error) { return user.LogOut(ctx, o) })
+}
+
+// givePass stores a new secret in a session, and returns it. It returns "" if that fails, because the logout must go ahead anyway.
+func (u *Users) givePass(ctx context.Context, id string) string {
+	pass := rand.Text()
+	c := replica.Commit{Key: replica.Key{ID: id}, Peek: true, Changes: []replica.Change{{Name: passName, Value: []byte(pass)}}}
+	if err := u.target.Commit(sessions.Tolerate(ctx, sessions.AnyFailure), c); err != nil {
+		return ""
+	}
+	return pass
 }
 
 // end runs a logout, and returns the number of sessions that it has ended.

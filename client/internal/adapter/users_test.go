@@ -17,10 +17,12 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// role is a number whose String method must not change the name of a user.
+// role is a number whose methods must not change the name of a user.
 type role int
 
 func (role) String() string { return "administrator" }
+
+func (r role) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 func TestOwnerOf(t *testing.T) {
 	for _, c := range []struct {

@@ -32,12 +32,17 @@ func (u *Users) Find(ctx context.Context, token string, ownerIn func(value []byt
 	return valueIn(f, err)
 }
 
-// Write is [Target.Write] for a value that has an owner. It can also fail like [Users.Commit].
+// Write is [Users.WriteFor] as the adapters of v0.10 call it.
+func (u *Users) Write(ctx context.Context, token string, value []byte, lifetime time.Duration, owner Owner) error {
+	return u.WriteFor(ctx, Visit{}, token, value, lifetime, owner)
+}
+
+// WriteFor is [Target.Write] for a value that has an owner. It can also fail like [Users.Save].
 //
 // It compares the owner with the one that this process has last seen under the token, and asks the store only if it remembers none.
 // If that knowledge is outdated, the next [Users.Find] notices it. A conditional commit would notice it at once, but then parallel requests
 // would conflict, and with an idle timeout scs writes in every request.
-func (u *Users) Write(ctx context.Context, token string, value []byte, lifetime time.Duration, owner Owner) error {
+func (u *Users) WriteFor(ctx context.Context, by Visit, token string, value []byte, lifetime time.Duration, owner Owner) error {
 	ctx, release := outlastVisitor(ctx)
 	defer release()
 	id := ID(token)
@@ -59,7 +64,7 @@ func (u *Users) Write(ctx context.Context, token string, value []byte, lifetime 
 			before = storedOwner(stored)
 			u.recent.set(id, before) // If a login fails with an unknown outcome, its repetition must be admitted again.
 		}
-		err = u.Commit(ctx, c, before, owner)
+		err = u.Save(ctx, c, before, owner, by)
 		if !errors.Is(err, replica.ErrNotFound) && !errors.Is(err, replica.ErrExists) {
 			break
 		}
@@ -71,7 +76,7 @@ func (u *Users) Write(ctx context.Context, token string, value []byte, lifetime 
 	return err
 }
 
-// isWrittenBack reports whether the last [Users.Write] has stored a user whom another request had removed or replaced meanwhile. That was
+// isWrittenBack reports whether the last [Users.WriteFor] has stored a user whom another request had removed or replaced meanwhile. That was
 // no login, and a logout of the user does not find the session, so it must not be served. A server without the setting does not write
 // model.AttrShownUser, and so its logins do not count as such.
 func isWrittenBack(s *replica.Session) bool {
@@ -85,28 +90,54 @@ func isWrittenBack(s *replica.Session) bool {
 
 var errEndedElsewhere = fmt.Errorf("%w: it was logged out or renewed from elsewhere while the request ran", replica.ErrDestroyed)
 
-// Delete is [Target.Delete], but fails with replica.ErrDestroyed if the token had been ended already. A library renews a token by deleting
-// it and writing its value under another, which would bring that session back, even after a logout of its user.
+// Delete is [Users.Replace] for a caller that cannot pass the result on. It fails with replica.ErrDestroyed if a user's session had ended.
+func (u *Users) Delete(ctx context.Context, token string) error {
+	former, err := u.Replace(ctx, token)
+	if err == nil && former.HadEnded {
+		return errEndedElsewhere
+	}
+	return err
+}
+
+// Replace is [Target.Delete] for a library that also renews a token by deleting it, and then writes its value under another. That would bring
+// back a session that has ended, even after a logout of its user. So the request must pass the result to [Users.WriteFor].
 //
 // The library itself may delete an anonymous token twice, so that a double click on a login button succeeds.
-func (u *Users) Delete(ctx context.Context, token string) error {
+func (u *Users) Replace(ctx context.Context, token string) (Former, error) {
 	ctx, release := outlastVisitor(ctx)
 	defer release()
 	id := ID(token)
 	res, loadErr := u.target.Store.Load(ctx, &replica.Load{Key: replica.Key{App: u.target.App, ID: id}, Peek: true, Deleted: true})
 	loadErr = cmp.Or(loadErr, res.Err())
 	if err := u.target.Delete(ctx, token); err != nil {
-		return err
+		return Former{}, err
 	}
 	owner, isRemembered := u.recent.get(id)
 	isAnonymous := isRemembered && owner.User == ""
+	isImposed := res.Session != nil && model.IsImposed(res.Session.Reason)
 	switch {
 	case loadErr != nil && !replica.Gone(loadErr):
-		return loadErr
-	case res.Session != nil && model.IsImposed(res.Session.Reason):
-		return errEndedElsewhere
-	case errors.Is(loadErr, replica.ErrDestroyed) && !isAnonymous:
-		return errEndedElsewhere
+		return Former{}, loadErr
+	case isImposed && isAnonymous: // No missing user would show that the next write is a logout.
+		return Former{}, errEndedElsewhere
+	case isImposed, errors.Is(loadErr, replica.ErrDestroyed) && !isAnonymous:
+		return Former{ID: id, User: owner.User, HadEnded: true, isImposed: isImposed}, nil
+	case loadErr != nil || res.Session == nil:
+		return Former{}, nil
 	}
-	return nil
+	pass, _ := res.Session.Get(passName)
+	return Former{ID: id, User: storedOwner(res.Session).User, handle: model.DeviceOf(res.Session).Handle, pass: string(pass)}, nil
+}
+
+// Then returns what a request replaces if it deletes next after f. A session that had ended stays so, and the first session is the browser's.
+func (f Former) Then(next Former) Former {
+	if f.ID == "" || next.HadEnded {
+		return next
+	}
+	return f
+}
+
+// IsDevice reports whether the session was a user's device with a handle.
+func (f Former) IsDevice(user, handle string) bool {
+	return f.handle != "" && f.User == user && f.handle == handle
 }

@@ -25,6 +25,7 @@ const (
 	AttrUndo       = AttrReserved + "undo"        // AttrUndo holds what a login has replaced, so that the copy can be made later.
 	AttrMovedFrom  = AttrReserved + "moved-from"  // AttrMovedFrom holds the id of the session in another slot that this one renews.
 	AttrMoved      = AttrReserved + "moved"       // AttrMoved marks that other session, whose expiry causes no event.
+	AttrUnclaimed  = AttrReserved + "unclaimed"   // AttrUnclaimed marks a session whose visitor left before getting its id.
 
 	AttrEvent = AttrReserved + "event" // AttrEvent holds an encoded event. The other attributes of its record are the session's contents.
 	AttrGroup = AttrReserved + "group" // AttrGroup holds an encoded consumer group.
@@ -60,6 +61,7 @@ const (
 	AttrOutcome    = "outcome" // AttrOutcome says whether a transaction has committed or aborted.
 	AttrHolder     = "holder"  // AttrHolder names the login or logout that holds a user's record.
 	AttrBlocked    = "blocked" // AttrBlocked refuses a user's logins until the record expires.
+	AttrHint       = "hint"    // AttrHint tells the user's next login to look for a session with AttrUnclaimed.
 )
 
 // Trait is a way in which a reserved attribute differs from those of an application.
@@ -94,7 +96,7 @@ func traitsOf(name string) Trait {
 	switch name {
 	case AttrPrincipal, AttrLabel, AttrShownUser, AttrDevice, AttrEvent, AttrGroup:
 		return Carried | Resident
-	case AttrFormer, AttrUndo, AttrMovedFrom, AttrMoved:
+	case AttrFormer, AttrUndo, AttrMovedFrom, AttrMoved, AttrUnclaimed:
 		return Carried | Link
 	case AttrRedisString:
 		return 0

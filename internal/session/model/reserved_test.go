@@ -22,6 +22,7 @@ func TestReservedAttributesAreStable(t *testing.T) {
 		{AttrUndo, "sessnode:undo", Carried | Link},
 		{AttrMovedFrom, "sessnode:moved-from", Carried | Link},
 		{AttrMoved, "sessnode:moved", Carried | Link},
+		{AttrUnclaimed, "sessnode:unclaimed", Carried | Link},
 		{AttrRedisString, "sessnode:string", 0},
 		{AttrQuiet, "sessnode:redis:quiet", Uncounted},
 		{AttrProvisional, "sessnode:redis:provisional", 0},

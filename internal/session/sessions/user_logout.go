@@ -23,6 +23,8 @@ type LogoutOptions struct {
 	Keep   func() string  // Keep is as in [Logout].
 	// Block is for how long after the logout the user gets no new session. It replaces an earlier block, unless it is zero.
 	Block time.Duration
+	// Pass may be a secret that the spared session holds. A login with the same [Login.Pass] passes this block, but no later one.
+	Pass string
 	// Unindexed has ids of sessions that the caller knows to be the user's, although listings may lack them.
 	Unindexed []string
 }
@@ -99,6 +101,7 @@ func (u User) endListed(ctx context.Context, o LogoutOptions, list func() (Listi
 	began := time.Now()
 	h, unheld := u.take(waiting, &waiter{purpose: forLogout}, o.Block)
 	if unheld == nil {
+		h.newPass = o.Pass
 		err = h.during(ctx, sweep)
 		// The release starts the block. Without one the block counts from holdLife after the last write, which is too early for a slow logout.
 		if failure := h.release(ctx); time.Since(began) > holdLife {

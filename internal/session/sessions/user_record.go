@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -18,8 +19,8 @@ import (
 // A user's sessions lie in many slots, so no single commit can count or end them all. The user's record puts such operations in order: one
 // at a time holds it. The record is an ordinary session that changes only by conditional commits, so it survives a failover like any other.
 //
-// It exists only while it is held or blocks logins. It does not name the user's sessions. The index of principals does, and so that
-// knowledge cannot go stale after an expiry, an import or a merge.
+// It exists only while it is held, blocks logins or hints at an unclaimed session. It does not name the user's sessions. The index of
+// principals does, and so that knowledge cannot go stale after an expiry, an import or a merge.
 
 const (
 	// A holder writes the record once in every holdRefresh. A waiter takes it over after it has seen no change for holdPatience. Both use
@@ -31,6 +32,9 @@ const (
 	// cleanupTimeout bounds a commit that must be sent even if the caller has given up.
 	cleanupTimeout = 5 * time.Second
 )
+
+// noPass is the value of a block that no login can pass.
+const noPass = "\x01"
 
 // A purpose begins the name of a holder.
 type purpose string
@@ -45,6 +49,8 @@ type record struct {
 	Stamp   replica.Stamp
 	Blocked bool
 	holder  string
+	pass    string // pass is the value of model.AttrBlocked. A login that shows it is not blocked.
+	hasHint bool   // hasHint means that the user may have an unclaimed session. A holder may change it before the release.
 }
 
 // hold is a record that this caller holds.
@@ -52,6 +58,8 @@ type hold struct {
 	record
 	user  User
 	block time.Duration // block is for how long logins are refused after the release. Zero leaves an earlier block as it is.
+	// newPass is [LogoutOptions.Pass] for that block.
+	newPass string
 }
 
 func (u User) record() replica.Key { return u.key(model.UserID(u.recordName())) }
@@ -64,8 +72,9 @@ func (u User) loadRecord(ctx context.Context) (record, error) {
 		return record{}, err
 	}
 	holder, _ := res.Session.Get(model.AttrHolder)
-	_, blocked := res.Session.Get(model.AttrBlocked)
-	return record{res.Stamp, blocked, string(holder)}, nil
+	pass, blocked := res.Session.Get(model.AttrBlocked)
+	_, hasHint := res.Session.Get(model.AttrHint)
+	return record{Stamp: res.Stamp, Blocked: blocked, holder: string(holder), pass: string(pass), hasHint: hasHint}, nil
 }
 
 // IsBlocked reports whether the user's logins are refused.
@@ -74,12 +83,13 @@ func (u User) IsBlocked(ctx context.Context) (bool, error) {
 	return r.Blocked, err
 }
 
-// awaitLogout waits while a logout holds the record. isOpen is false if logins are blocked, or if the logout seems to have died.
+// awaitLogout waits while a logout holds the record. isOpen is false if logins are blocked, if the record has a hint, or if the logout
+// seems to have died.
 func (u User) awaitLogout(ctx context.Context, w *waiter) (isOpen bool, err error) {
 	for {
 		r, err := u.loadRecord(ctx)
 		if err != nil || r.Blocked || !strings.HasPrefix(r.holder, string(forLogout)) {
-			return err == nil && !r.Blocked, err
+			return err == nil && !r.Blocked && !r.hasHint, err
 		}
 		if w.isAbandoned(r) {
 			return false, nil
@@ -119,7 +129,13 @@ func (h *hold) write(ctx context.Context, holder string) error {
 		c.Changes[0], life = replica.Change{Name: model.AttrHolder, Value: []byte(holder)}, life+holdLife
 	}
 	if h.block > 0 {
-		c.Changes = append(c.Changes, replica.Change{Name: model.AttrBlocked, Value: []byte{1}})
+		c.Changes = append(c.Changes, replica.Change{Name: model.AttrBlocked, Value: []byte(cmp.Or(h.newPass, noPass))})
+	}
+	if h.hasHint {
+		c.Changes = append(c.Changes, replica.Change{Name: model.AttrHint, Value: []byte{1}})
+	}
+	if h.hasHint && h.block == 0 {
+		life = max(life, hintLife)
 	}
 	c.Configure = h.block > 0 || !h.Blocked
 	if c.Configure { // A block ends when the record expires.
