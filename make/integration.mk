@@ -23,6 +23,10 @@ console-packages: # what the console's test needs from Debian and npm
 console-test: build console-packages ## the console in headless Chromium over three nodes, pictures in bin/console; installs Chromium (apt-get, root) and playwright-core (npm)
 	CHROMIUM=$$(command -v $(CHROMIUM)) node --test --test-reporter spec admin/browser/names.test.mjs admin/browser/console.test.mjs
 
+logins-test: ## a double click on Login in headless Chromium, and scs beside real Redis; installs both (apt-get, root)
+	.ci/debian-packages chromium:$(CHROMIUM) redis-server:redis-server
+	cd client/frameworks && $(GO) test $(GIN_TAGS) -count 1 -run 'InChromium|OnRedis' -chromium "$$(command -v $(CHROMIUM))" -redis
+
 applications-packages: # what the applications in integration/applications need from Debian, npm and PyPI
 	.ci/debian-packages $(DEBIAN_APPS)
 	$(MAKE) -j 3 $(APPS_PACKAGES)
