@@ -2,48 +2,53 @@ package gorillastore_test
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
+	"os"
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/client/gorillastore"
 )
 
-// A handler uses the store like any other of gorilla. In production the store is gorillastore.New(c) with c from
-// client.Dial.
+// A handler uses the store like any other of gorilla, but its login must clear the session's id, unless Config.UserKey is set. In production
+// the store is gorillastore.New(c) with c from client.Dial.
 func Example() {
 	store := gorillastore.New(clienttest.NewStore())
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		session, err := store.Get(r, "cart")
+		session, err := store.Get(r, "shop")
 		if err != nil {
 			http.Error(w, "Sessions cannot be reached at the moment.", http.StatusServiceUnavailable)
 			return
 		}
-		n, _ := session.Values["items"].(int)
-		session.Values["items"] = n + 1
+		if user := r.FormValue("user"); user != "" { // Check the password here.
+			session.ID = "" // Save then chooses a new id, and the old one stops working.
+			session.Values["user"] = user
+		}
+		n, _ := session.Values["visits"].(int)
+		session.Values["visits"] = n + 1
 		if err := session.Save(r, w); err != nil {
 			http.Error(w, "The session could not be saved.", http.StatusServiceUnavailable)
 			return
 		}
-		fmt.Fprint(w, n+1)
+		fmt.Fprintln(w, "visit", n+1, "by", session.Values["user"])
 	}))
 	defer server.Close()
 
 	browser := server.Client()
 	browser.Jar, _ = cookiejar.New(nil)
-	for range 2 {
-		resp, err := browser.Get(server.URL)
+	for _, path := range []string{"/", "/?user=ann", "/"} {
+		resp, err := browser.Get(server.URL + path)
 		if err != nil {
 			fmt.Println(err)
 			return
 		}
-		var n int
-		fmt.Fscan(resp.Body, &n)
+		io.Copy(os.Stdout, resp.Body)
 		resp.Body.Close()
-		fmt.Println("items:", n)
 	}
 	// Output:
-	// items: 1
-	// items: 2
+	// visit 1 by <nil>
+	// visit 2 by ann
+	// visit 3 by ann
 }

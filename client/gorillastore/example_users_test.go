@@ -25,7 +25,6 @@ func Example_users() {
 	}
 	login := func(w http.ResponseWriter, r *http.Request) {
 		session, _ := store.Get(r, "login") // Save reports a failed load too.
-		session.ID = ""                     // Save then chooses a new id.
 		session.Values["userID"], session.Values["device"] = 42, r.UserAgent()
 		switch err := session.Save(r, w); {
 		case errors.Is(err, client.ErrUserLimit):
