@@ -29,10 +29,12 @@ type cluster struct {
 	log      *journal   // log has the lines of all nodes and of the site.
 	machines []*machine
 	illTill  time.Time
+	size     int // size is how many nodes belong to the cluster. The machines after them are idle.
 
 	mu        sync.Mutex          // mu guards the rest.
 	nodes     []*testcluster.Node // nodes has nil for one that is dead.
 	isSuspect map[string]bool     // isSuspect has the nodes that do not count as healthy.
+	reports   reports
 }
 
 // setup is a cluster's size and the settings that differ from the defaults.
@@ -42,6 +44,7 @@ type setup struct {
 	split    string
 	hasDisks bool
 
+	idleNodes    int  // idleNodes is how many of the nodes do not run until an operator adds them.
 	zones        int  // zones is how many zones the nodes are dealt to in turn, or zero.
 	slots        int  // slots is zero for the product's default.
 	isEmbedded   bool // isEmbedded means that each node's process has its own copy of the site.
@@ -86,7 +89,8 @@ func name(i int) string { return fmt.Sprint("n", i+1) }
 
 // startCluster starts the nodes in the test's bubble, and waits until they have made all copies.
 func startCluster(t *testing.T, s setup, log *journal) *cluster {
-	c := &cluster{Network: testcluster.NewNetwork(t), t: t, setup: s, log: log}
+	c := &cluster{Network: testcluster.NewNetwork(t), t: t, setup: s, log: log, size: s.nodes - s.idleNodes}
+	c.reports.warnings = map[string]string{}
 	c.nodes, c.isSuspect = make([]*testcluster.Node, s.nodes), map[string]bool{name(0): true}
 	for i := range s.nodes {
 		c.addrs = append(c.addrs, host(i)+":7946")
@@ -94,11 +98,11 @@ func startCluster(t *testing.T, s setup, log *journal) *cluster {
 		c.machines = append(c.machines, &machine{clock: node.SteadyClock()})
 		c.logs = append(c.logs, &journal{})
 	}
-	for i := range s.nodes {
+	for i := range c.size {
 		c.start(i)
 	}
 	time.Sleep(3 * time.Second)
-	for began := time.Now(); !testcluster.Settled(c.nodes); time.Sleep(time.Second) {
+	for began := time.Now(); !testcluster.Settled(c.running()); time.Sleep(time.Second) {
 		if time.Since(began) > time.Minute {
 			t.Fatal("the nodes do not form a cluster")
 		}
@@ -106,12 +110,16 @@ func startCluster(t *testing.T, s setup, log *journal) *cluster {
 	return c
 }
 
+// startLine marks in a node's log where a new run begins.
+const startLine = "the node starts"
+
 func (c *cluster) start(i int) {
-	conf := c.NodeConfig(name(i), c.addrs[i], c.addrs...)
+	conf := c.NodeConfig(name(i), c.addrs[i], c.addrs[:c.size]...)
 	conf.Slots, conf.Zone = c.setup.slots, c.setup.zoneOf(i)
 	conf.Clock, conf.PacketConn = c.machines[i].now, shapedConn{conf.PacketConn, c.machines[i]}
 	conf.Backups, conf.Split = c.setup.backups, c.setup.split
 	conf.Log = slog.New(slog.NewTextHandler(io.MultiWriter(c.logs[i], c.log), nil)).With("at", name(i))
+	conf.Log.Info(startLine)
 	if c.setup.hasDisks {
 		conf.Store = c.disks[i]
 	}
@@ -129,15 +137,9 @@ func (c *cluster) kill(i int) {
 	killed.Kill()
 }
 
-// restart takes a node out of the load balancer, stops it gracefully, and starts it again.
+// restart stops a node gracefully, and starts it again.
 func (c *cluster) restart(i int) {
-	c.mu.Lock()
-	stopped := c.nodes[i]
-	c.nodes[i] = nil
-	c.mu.Unlock()
-	stopped.Leave()
-	<-stopped.Done
-	stopped.Kill()
+	c.stop(i, c.company())
 	time.Sleep(time.Second)
 	c.start(i)
 }

@@ -22,6 +22,9 @@
 //	safe      After the step, requests fail for no longer than a failover, and none after a restart.
 //	recovery  At most 1.5 times the missing data is copied, and no healthy node is evicted meanwhile.
 //	the end   Ten seconds after the trouble, no request fails, the nodes are ready, and no warning claims a loss.
+//	truth     A drain, a log line or a warning speaks of a loss or a conflict only if the history has one.
+//
+// A quarter of these cells has one to five nodes and no fault. An operator drains, restarts, adds and removes nodes there.
 //
 // Each seed also draws an outage of all replicas of some slots, under a Redis client with four workers or one connection:
 //

@@ -26,6 +26,8 @@ type trouble struct {
 	measuresCopies bool
 	// isSatOut means that no client reaches a side that lacks slots, so none may be opened empty.
 	isSatOut bool
+	// isUpkeep means that nothing fails, and an operator does chores.
+	isUpkeep bool
 }
 
 type step string
@@ -42,8 +44,9 @@ const drawnSlots = 64
 
 func (d drawnCell) String() string {
 	s := d.setup
-	return fmt.Sprintf("%d nodes, %d backups, %d zones, %s, disks %t, embedded %t, proxies %t, mark ignored %t: %s for %v, then %s (%s)",
-		s.nodes, s.backups, s.zones, s.split, s.hasDisks, s.isEmbedded, s.hasProxies, s.ignoresMark, d.trouble.name, d.lasts, d.step, name(d.target))
+	return fmt.Sprintf("%d nodes, %d idle, %d backups, %d zones, %s, disks %t, embedded %t, proxies %t, mark ignored %t: %s for %v, then %s (%s)",
+		s.nodes, s.idleNodes, s.backups, s.zones, s.split, s.hasDisks, s.isEmbedded, s.hasProxies, s.ignoresMark,
+		d.trouble.name, d.lasts, d.step, name(d.target))
 }
 
 // bothSidesServe reports whether the trouble is a partition under available: the part that is cut off takes over because it is no minority,
@@ -81,9 +84,12 @@ func draw(seed uint64) drawnCell {
 	d.setup.hasProxies = !s.isEmbedded && pick(random, false, true)
 	d.setup.ignoresMark = pick(random, false, false, true)
 	if hasTwoNodes := random.IntN(8) == 0; hasTwoNodes {
-		d.setup.nodes, d.setup.backups, d.setup.zones, d.setup.split = 2, 1, 0, node.SplitAvailable
-		d.trouble = pick(random, steady(dead), nodeOutage, wholeOutage, stall(1), stall(2))
+		d.setup.nodes, d.setup.backups, d.setup.zones, d.setup.split = 2, s.backups, 0, node.SplitAvailable
+		d.trouble = pick(random, steady(dead), nodeOutage, wholeOutage, stall(1), stall(2), stopsAfterStall(milliseconds(random.IntN(1500))))
 		d.step, d.target = pick(random, noStep, restart, kill), random.IntN(2)
+	}
+	if isUpkeep := random.IntN(4) == 0; isUpkeep {
+		return drawUpkeep(random, d.setup)
 	}
 	return d
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/replica"
 )
 
 // These cells could be drawn too. Each needs one rule of the product, and some are the trials of the mutants cell-*.
@@ -40,6 +41,18 @@ func TestCopyingOverANarrowLink(t *testing.T) {
 
 func TestKillBesideASlowNode(t *testing.T) {
 	playKnown(t, drawnCell{setup: setup{nodes: 3}, trouble: steady(slow(340)), lasts: 15 * time.Second, step: kill, target: 1})
+}
+
+func TestOneOfTwoIsDrained(t *testing.T) {
+	playKnown(t, drawnCell{setup: setup{nodes: 2}, trouble: upkeep(draining(0))})
+}
+
+func TestQuickRestarts(t *testing.T) {
+	playKnown(t, drawnCell{setup: setup{nodes: 3, hasDisks: true}, trouble: upkeep(restarting(0), restartingAll(replica.LineageMax+1))})
+}
+
+func TestStopAfterBothStall(t *testing.T) {
+	playKnown(t, drawnCell{setup: setup{nodes: 2}, trouble: stopsAfterStall(0), lasts: 5 * time.Second})
 }
 
 func playKnown(t *testing.T, d drawnCell) {
