@@ -32,6 +32,9 @@ type Departure struct {
 	StrandedSlots int `json:"stranded_slots,omitempty"`
 	// StrandedSessions counts the sessions in those slots, except any that the node had not read from its disk yet.
 	StrandedSessions int `json:"stranded_sessions,omitempty"`
+	// UnmergedSlots counts those of the stranded slots that a remaining member serves, but from a copy into which this node's has not been
+	// merged. Only the writes that this node has taken alone are missing there, if there are any.
+	UnmergedSlots int `json:"unmerged_slots,omitempty"`
 	// Saved reports whether the node has a disk, and everything that it held is on it.
 	Saved bool `json:"saved,omitempty"`
 	// DiskFailed reports whether the node has a disk that is damaged, or lacks the last changes.
@@ -45,7 +48,8 @@ const (
 	SessionsNone       = "none"        // SessionsNone means that no member remains, and the node held no session.
 	SessionsOnDisk     = "on_disk"     // SessionsOnDisk means that some are on the node's disk, and on no remaining member.
 	SessionsLost       = "lost"        // SessionsLost means that some are neither on the node's disk nor on a remaining member.
-	// SessionsUnknown means that some are lost unless an unreachable member or a failed disk has them, or the node has not left yet.
+	// SessionsUnknown means that some are lost unless an unreachable member or a failed disk has them, that an unmerged copy may have
+	// had writes of its own, or that the node has not left yet.
 	SessionsUnknown = "unknown"
 )
 
@@ -54,7 +58,7 @@ func (d Departure) Outcome() string {
 	switch {
 	case d.StrandedSlots > 0 && d.Saved:
 		return SessionsOnDisk
-	case !d.Left, d.StrandedSlots > 0 && (len(d.Unreachable) > 0 || d.DiskFailed):
+	case !d.Left, d.StrandedSlots > 0 && (len(d.Unreachable) > 0 || d.DiskFailed), d.isOnlyUnmerged():
 		return SessionsUnknown
 	case d.StrandedSlots > 0:
 		return SessionsLost
@@ -64,6 +68,10 @@ func (d Departure) Outcome() string {
 		return SessionsNone
 	}
 	return SessionsHandedOver
+}
+
+func (d Departure) isOnlyUnmerged() bool {
+	return d.StrandedSlots > 0 && d.StrandedSlots == d.UnmergedSlots
 }
 
 // Err returns an error that wraps [ErrNotHandedOver] if sessions are or may be lost, or if the cluster may go on without sessions
@@ -82,6 +90,9 @@ func (d Departure) String() string {
 	if d.StrandedSessions == 0 {
 		stranded = "the sessions that it had not read yet found no member to take them"
 	}
+	if d.isOnlyUnmerged() {
+		stranded = fmt.Sprintf("the remaining members serve its sessions, but may lack its last writes to %d slots", d.UnmergedSlots)
+	}
 	if len(d.Unreachable) > 0 {
 		stranded += fmt.Sprintf(" (no answer from %s)", strings.Join(d.Unreachable, ", "))
 	}
@@ -92,6 +103,8 @@ func (d Departure) String() string {
 		return stranded + ": they are on its disk; keep the disk, and start the node with it to bring them back"
 	case outcome == SessionsUnknown && d.DiskFailed:
 		return stranded + ", and its disk has failed: some may be lost; keep the disk, and see the node's log"
+	case d.isOnlyUnmerged():
+		return stranded + ": it left before they had merged its copies"
 	case outcome == SessionsUnknown:
 		return stranded + ": they are lost unless a member that did not answer has copies"
 	case outcome == SessionsLost:
@@ -129,23 +142,25 @@ const farewellWait = 3 * time.Second
 // heldCopy is a slot with sessions that the node still held when it stopped serving.
 type heldCopy struct {
 	sessions int
-	// replicas are the members that have the same sessions. There are none if this node's copy is stale and not merged yet.
-	replicas []replica.Boot
+	replicas []replica.Boot // replicas are those of the slot's claim.
 	// isSpare means that the replicas have taken the slot over. A node keeps such a copy if too few members remain to replace it.
 	isSpare bool
+	// isUnmerged means that the copy is stale, and may have writes that the replicas lack.
+	isUnmerged bool
 }
 
 // heldCopies lists the slots with sessions that the node still holds. Node.mu is held.
 func (n *Node) heldCopies() (held []heldCopy) {
 	for slot := range uint32(n.cfg.Slots) {
 		sessions, _ := n.core.Sessions(slot)
-		switch role := n.core.Role(slot); {
-		case role == replica.Learner, sessions == 0 && !n.core.Unread(slot):
-		case role == replica.Holder && !n.core.IsCovered(slot):
-			held = append(held, heldCopy{sessions: sessions})
-		default:
-			held = append(held, heldCopy{sessions: sessions, replicas: n.core.Claim(slot).Replicas(), isSpare: role == replica.Holder})
+		role := n.core.Role(slot)
+		if role == replica.Learner || sessions == 0 && !n.core.Unread(slot) {
+			continue
 		}
+		isSpare := n.core.IsCovered(slot)
+		held = append(held, heldCopy{
+			sessions: sessions, replicas: n.core.Claim(slot).Replicas(), isSpare: isSpare, isUnmerged: role == replica.Holder && !isSpare,
+		})
 	}
 	return held
 }
@@ -169,10 +184,12 @@ func (n *Node) judgeDeparture(held []heldCopy) Departure {
 		}
 	}
 	for _, h := range held {
+		isServed := slices.ContainsFunc(h.replicas, n.core.Stays)
 		switch {
-		case !slices.ContainsFunc(h.replicas, n.core.Stays):
+		case !isServed || h.isUnmerged:
 			d.StrandedSlots++
 			d.StrandedSessions += h.sessions
+			d.UnmergedSlots += oneIf(isServed)
 		case !h.isSpare:
 			d.ReplicatedSlots++
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -102,6 +103,32 @@ func TestDeparture(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A node leaves at once after a partition, while the small budget still holds its offers back. The other node serves its sessions.
+func TestDepartureBeforeTheMerge(t *testing.T) {
+	testenv.Slow(t)
+	change := func(cfg *node.Config) {
+		cfg.DrainDeadline, cfg.MinorityWait, cfg.Moves.BytesPerSecond = node.LeaveAtOnce, node.NoMinorityWait, 10<<10
+	}
+	runCluster(t, 2, change, func(c *cluster) {
+		c.wait(10 * time.Second)
+		writeCopies(t, c.nodes[0].node, 200, 2)
+		c.net.Isolate("10.0.0.1")
+		time.Sleep(5 * time.Second)
+		for _, m := range c.nodes {
+			writeCopies(t, m.node, 2000, 1)
+		}
+		c.net.Heal()
+		time.Sleep(4 * time.Second)
+		m := slices.MaxFunc(c.nodes, func(a, b *member) int { return a.node.Status().Held.Holder - b.node.Status().Held.Holder })
+		m.stop()
+		<-m.done
+		d := m.node.Departure()
+		if d.UnmergedSlots == 0 || d.Outcome() != node.SessionsUnknown || !errors.Is(d.Err(), node.ErrNotHandedOver) {
+			t.Errorf("got %s (%v), want %s with unmerged slots: %#v", d.Outcome(), d, node.SessionsUnknown, d)
+		}
+	})
 }
 
 // A node that is closed while it leaves has not left.

@@ -7,11 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/node"
 )
 
 // Two of five nodes fall silent. The others log once that slots are closed and once that they are open, and do not claim to copy them.
 func TestClosedSlotsAreReported(t *testing.T) {
+	testenv.Slow(t)
 	for name, tt := range map[string]struct {
 		split    string
 		silent   []int
