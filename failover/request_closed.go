@@ -39,3 +39,20 @@ func (c *Core) closedFor(now replica.Instant, slot uint32) time.Duration {
 	}
 	return now.Mono - s.lostSince
 }
+
+// Closed returns how many slots have been closed for longer than a failover, and why the first of them is.
+func (c *Core) Closed(now replica.Instant) (slots int, cause string) {
+	if why := c.CutOff(now); why != "" {
+		return len(c.slots), why
+	}
+	for slot := range uint32(len(c.slots)) {
+		if c.slots[slot].lostSince == 0 || c.closedFor(now, slot) == 0 {
+			continue
+		}
+		if slots == 0 {
+			cause = c.refusalOf(now, slot, replica.StatusUnavailable, "").Detail
+		}
+		slots++
+	}
+	return slots, cause
+}

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"strings"
 	"time"
 
 	"github.com/sessnode/sessnode/replica"
@@ -24,39 +23,28 @@ type closedWatch struct {
 func (n *Node) logClosedSlots(now replica.Instant) {
 	w := &n.telemetry.closed
 	w.due = now.Mono + closedCheckedEvery
-	slots, reason := n.closedSlots(now)
+	if n.core.Cluster() == 0 { // The node reports by itself what it waits for.
+		return
+	}
+	slots, reason := n.core.Closed(now)
 	switch {
 	case slots > 0 && !w.isClosed:
 		w.isClosed, w.since = true, now.Mono
 		n.log.Warn("slots are closed", "slots", slots, "reason", reason, "remedy", "see 'sessnode status'")
-	case slots == 0 && w.isClosed && n.allSlotsAreLed():
+	case slots == 0 && w.isClosed && n.reachesAllPrimaries(now):
 		w.isClosed = false
 		n.log.Info("slots are open again", "closed_for", (now.Mono - w.since).Round(100*time.Millisecond))
 	}
 }
 
-// closedSlots returns how many slots this node refuses requests for, and why. Node.mu is held.
-func (n *Node) closedSlots(now replica.Instant) (slots int, reason string) {
-	if n.core.Cluster() == 0 { // The node reports by itself what it waits for.
-		return 0, ""
-	}
-	guard, wait := n.core.GuardState(now), n.core.Wait(now)
-	switch {
-	case guard.CutOff != "":
-		return n.cfg.Slots, "guard: " + guard.CutOff
-	case guard.WaitingSlots > 0:
-		return guard.WaitingSlots, "guard: no replica is in reach: waiting for " + strings.Join(guard.Awaited, ", ")
-	case wait.Slots > 0:
-		return wait.Slots, "no copy is in reach: waiting up to " + wait.Left.Round(time.Second).String() + " for " + wait.Names()
-	}
-	return 0, ""
-}
-
-// allSlotsAreLed reports whether every slot has a live primary. A slot whose wait has ended stays closed until an election has given it
-// one. Node.mu is held.
-func (n *Node) allSlotsAreLed() bool {
+// reachesAllPrimaries reports whether this node hears the primary of every slot. A slot can cease to count as closed before it serves again:
+// its wait ends before an election has given it a primary, and a detour is tried until gossip drops a silent one. Node.mu is held.
+func (n *Node) reachesAllPrimaries(now replica.Instant) bool {
 	for slot := range uint32(n.cfg.Slots) {
-		if _, isAlive := n.core.Member(n.core.Claim(slot).Primary); !isAlive {
+		primary := n.core.Claim(slot).Primary
+		_, isAlive := n.core.Member(primary)
+		isHeard := primary == n.self.Boot || isAlive && n.core.Silence(now, primary) < n.cfg.Lease
+		if !isHeard {
 			return false
 		}
 	}
