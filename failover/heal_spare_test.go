@@ -72,3 +72,27 @@ func TestLongAbsenceListsNoConflictAfterADrain(t *testing.T) {
 		}
 	}
 }
+
+// The write of a node that was cut off is merged, and a client replaces it. A restart then offers that write again from the node's disk.
+func TestMergedCopyListsNoConflictAgain(t *testing.T) {
+	w := formed(t, worldConfig{seed: 1, nodes: 3, slots: 16, backups: 1, expect: 3, settle: time.Minute, stores: true})
+	id, _, _ := w.leading("n1")
+	w.commitAndWait(id, creates)
+	w.partition([]string{"n1"}, cutDrop)
+	w.run(5 * time.Second)
+	w.side(2, "n1").set(id, "a", "apart")
+	w.run(time.Second)
+	w.heal()
+	w.run(5 * time.Second)
+	if role := w.nodes["n1"].core.Role(replica.SlotOf(id, w.cfg.slots)); role != replica.Absent {
+		t.Fatalf("n1 has the role %d, so the test shows nothing", role)
+	}
+	w.commitAndWait(id, sets("a", "later"))
+	w.run(time.Second)
+	w.restartTogether(w.names...)
+	w.run(10 * time.Second)
+	w.wantValue(id, "a", "later")
+	if got := conflictKeys(w.check.conflicts); len(got) > 0 {
+		w.fail("the conflicts are %v, want none", got)
+	}
+}

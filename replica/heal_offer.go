@@ -113,7 +113,7 @@ func (s *Slot) OfferNext(now Instant, to Boot, id uint64, fx *Effects) (sizeByte
 	if !s.Offers() || awaitsAnswer {
 		return 0
 	}
-	m := &Offer{Slot: s.num, Spare: s.isForgottenSpare()}
+	m := &Offer{Slot: s.num, Spare: s.offersSpare()}
 	if o.to != to || o.unanswered {
 		repeatsFirstChunk := o.to == to && o.nextChunk == 1
 		if repeatsFirstChunk { // A late answer still counts, or a node with a round trip above offerRetrySoon would never get one.
@@ -211,7 +211,7 @@ func (s *Slot) OfferReply(from Boot, m *OfferReply) {
 // FetchAt answers the read repair of one session. A node that offers nothing also sends an empty last chunk, for which
 // the primary may be waiting: another primary has merged the node's sessions, and was then outranked by this one.
 func (s *Slot) FetchAt(now Instant, from Boot, m *Fetch, fx *Effects) {
-	reply := &Fetched{Slot: s.num, Key: m.Key, Spare: s.isForgottenSpare()}
+	reply := &Fetched{Slot: s.num, Key: m.Key, Spare: s.offersSpare()}
 	mayAsk := s.role == Holder && !s.IsMerged() || s.claim.Holds(from) // Another replica asks if its store has lost the values.
 	if r := s.table.Peek(m.Key); r != nil && mayAsk && !s.isSuperseded() {
 		isWarm := s.warmUp(now, r, fx)

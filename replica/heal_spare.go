@@ -27,10 +27,10 @@ func (s *Slot) MarkSpare() *Save {
 	return &Save{Slot: s.num, Spare: true}
 }
 
-// isForgottenSpare reports whether the node has a spare copy from a term that the slot's lineage has dropped.
-func (s *Slot) isForgottenSpare() bool {
-	isRemembered := func(t Turn) bool { return slices.Contains(s.claim.Lineage, t) }
-	return s.isSpare && len(s.claim.Lineage) == LineageMax && !slices.ContainsFunc(s.lineage, isRemembered)
+// offersSpare reports whether the node's copy is spare, and the slot has not started empty since. If it has, the replicas that took the copy
+// over may be gone.
+func (s *Slot) offersSpare() bool {
+	return s.isSpare && slices.Equal(s.heldUnder.Emptied, s.claim.Emptied) && !s.isOfOtherFounding()
 }
 
 // withoutLossesOf removes the conflicts in which a write of the version v has lost. It reuses the memory of the list.
