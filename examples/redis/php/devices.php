@@ -3,7 +3,12 @@ if (!in_array($page = "$_SERVER[REQUEST_METHOD] $_SERVER[REQUEST_URI]", ['POST /
 ($redis = new Redis())->connect(...explode(':', getenv('REDIS')));
 $send = fn (...$words) => ($reply = $redis->rawCommand(...$words)) !== false ? $reply : throw new RedisException($redis->getLastError());
 $key = fn (): string => 'PHPREDIS_SESSION:' . session_id();
-session_start();
+try {
+    session_start();
+} catch (Throwable $e) {
+    header_remove('Set-Cookie'); // This keeps the visitor's id, as in index.php.
+    throw $e;
+}
 if ($page === 'POST /login') {
     session_regenerate_id(true);
     $_SESSION = ['count' => 0];

@@ -4,7 +4,12 @@
 set_error_handler(function (int $level, string $message) {
     throw new ErrorException($message); // PHP only warns of a session that it could not read or save
 });
-session_start();
+try {
+    session_start();
+} catch (Throwable $e) {
+    header_remove('Set-Cookie'); // In strict mode, PHP replaces an id that it could not check, which would log the visitor out.
+    throw $e;
+}
 switch ($_SERVER['REQUEST_METHOD'] . ' ' . $_SERVER['REQUEST_URI']) {
 case 'POST /login':
     session_regenerate_id(true);
