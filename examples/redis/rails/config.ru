@@ -3,11 +3,13 @@
 require "action_controller/railtie"
 
 class Shop < Rails::Application
-  config.cache_store = :redis_cache_store, { url: ENV["REDIS_URL"], read_timeout: 5, write_timeout: 5, reconnect_attempts: 3 }
-  config.session_store :cache_store, key: "_shop"
+  sessions = ActiveSupport::Cache.lookup_store(:redis_cache_store, url: ENV["REDIS_URL"], read_timeout: 5, write_timeout: 5, reconnect_attempts: 3)
+  def sessions.failsafe(*, **) = yield # Otherwise Rails takes an error of the store for a logout.
+  config.session_store :cache_store, key: "_shop", cache: sessions
   config.secret_key_base = "a secret"
   config.eager_load = true
-  config.logger = Logger.new($stderr, level: :warn)
+  config.logger = Logger.new($stderr)
+  config.log_level = :warn
   routes.append { root "pages#show"; %w[login count logout].each { |name| post name, to: "pages##{name}" } }
 end
 class PagesController < ActionController::Base
