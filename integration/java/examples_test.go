@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/harness/testsite"
 )
 
 // The settings in the examples, which the tests replace.
@@ -48,7 +50,7 @@ func TestChaosApp(t *testing.T) {
 		"-login", `curl -fsS -c "$JAR" -d user=$VISITOR `+s.url("login"),
 		"-who", `curl -fsS -b "$JAR" `+s.url(""),
 		"-logout", `curl -fsS -b "$JAR" -X POST `+s.url("logout"))
-	run.Env = append(run.Environ(), "CATALINA_HOME="+tomcatHome(t, "10"), "CATALINA_BASE="+s.Dir, "JAVA_OPTS="+strings.Join(jvmFlags, " "))
+	run.Env = append(run.Environ(), "CATALINA_HOME="+tomcatHome(t, "10"), "CATALINA_BASE="+s.Dir, "JAVA_OPTS="+strings.Join(testsite.JVMFlags, " "))
 	out, err := run.CombinedOutput()
 	t.Logf("%s", out)
 	must(t, err)
@@ -57,16 +59,16 @@ func TestChaosApp(t *testing.T) {
 // configure copies an example's settings into a directory, with the addresses and the key of the nodes.
 func configure(t *testing.T, n *nodes, source, dir string) string {
 	t.Helper()
-	path := write(t, filepath.Join(dir, filepath.Base(source)), read(t, source))
-	edit(t, path, exampleNodes, n.addrs())
-	edit(t, path, exampleKeyFile, n.keyFile)
+	path := testsite.Write(t, filepath.Join(dir, filepath.Base(source)), testsite.Read(t, source))
+	testsite.Edit(t, path, exampleNodes, n.addrs())
+	testsite.Edit(t, path, exampleKeyFile, n.keyFile)
 	return path
 }
 
 // checkCart runs the client example with the given arguments of java.
 func checkCart(t *testing.T, n *nodes, args ...string) {
 	t.Helper()
-	run := exec.CommandContext(t.Context(), "java", slices.Concat(jvmFlags, args, []string{n.addrs(), n.keyFile})...)
+	run := exec.CommandContext(t.Context(), "java", slices.Concat(testsite.JVMFlags, args, []string{n.addrs(), n.keyFile})...)
 	var log strings.Builder
 	run.Stderr = &log
 	if got, err := run.Output(); err != nil || string(got) != "apple, pear\n" {

@@ -194,8 +194,8 @@ func buildWar(t *testing.T, classes []string, libraries ...string) string {
 		}
 		dependencies.WriteString("</dependency>")
 	}
-	boot := regexp.MustCompile(`<boot3\.version>([^<]+)`).FindStringSubmatch(read(t, "../../java/pom.xml"))[1]
-	project := write(t, filepath.Join(t.TempDir(), "pom.xml"), fmt.Sprintf(frameworkProject, boot, &dependencies))
+	boot := regexp.MustCompile(`<boot3\.version>([^<]+)`).FindStringSubmatch(testsite.Read(t, "../../java/pom.xml"))[1]
+	project := testsite.Write(t, filepath.Join(t.TempDir(), "pom.xml"), fmt.Sprintf(frameworkProject, boot, &dependencies))
 	war := t.TempDir()
 	lib := filepath.Join(war, "WEB-INF/lib")
 	download := []string{
@@ -203,7 +203,7 @@ func buildWar(t *testing.T, classes []string, libraries ...string) string {
 		"org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies",
 	}
 	path := filepath.Join(lib, "*") + string(os.PathListSeparator) + filepath.Join(tomcatHome(t, "10"), "lib/*")
-	compile := []string{"javac", "-J" + jvmFlags[0], "-proc:none", "-cp", path, "-d", filepath.Join(war, "WEB-INF/classes")}
+	compile := []string{"javac", "-J" + testsite.JVMFlags[0], "-proc:none", "-cp", path, "-d", filepath.Join(war, "WEB-INF/classes")}
 	for _, class := range classes {
 		compile = append(compile, filepath.Join(frameworksDir, class+".java"))
 	}

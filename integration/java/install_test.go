@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/harness/testsite"
 )
 
 // guideVersion is the version in the guide's dependencies: that of a build from a checkout.
@@ -29,7 +31,7 @@ func TestProjectsOutside(t *testing.T) {
 
 	t.Run("client", func(t *testing.T) {
 		dir := t.TempDir()
-		write(t, filepath.Join(dir, "src/main/java/client/Cart.java"), read(t, "../../java/examples/client/Cart.java"))
+		testsite.Write(t, filepath.Join(dir, "src/main/java/client/Cart.java"), testsite.Read(t, "../../java/examples/client/Cart.java"))
 		build(t, dir, repository, fmt.Sprintf(plainProject, dependency(t, "guide/java-client.md", version)), "compile", "dependency:copy-dependencies")
 		if got, _ := filepath.Glob(filepath.Join(dir, "target/dependency/*")); len(got) != 1 { // the pattern is valid
 			t.Errorf("got the dependencies %q, want only the client", got)
@@ -37,10 +39,10 @@ func TestProjectsOutside(t *testing.T) {
 		classes := filepath.Join(dir, "target/classes") + string(os.PathListSeparator) + filepath.Join(dir, "target/dependency/*")
 		checkCart(t, n, "-cp", classes, "client.Cart")
 	})
-	for _, boot := range regexp.MustCompile(`<(boot\d)\.version>([^<]+)`).FindAllStringSubmatch(read(t, "../../java/pom.xml"), -1) {
+	for _, boot := range regexp.MustCompile(`<(boot\d)\.version>([^<]+)`).FindAllStringSubmatch(testsite.Read(t, "../../java/pom.xml"), -1) {
 		t.Run(boot[1], func(t *testing.T) {
 			dir := t.TempDir()
-			write(t, filepath.Join(dir, "src/main/java/spring/Visits.java"), read(t, "../../java/examples/spring/Visits.java"))
+			testsite.Write(t, filepath.Join(dir, "src/main/java/spring/Visits.java"), testsite.Read(t, "../../java/examples/spring/Visits.java"))
 			configure(t, n, "../../java/examples/spring/application.properties", filepath.Join(dir, "src/main/resources"))
 			build(t, dir, repository, fmt.Sprintf(bootProject, boot[2], dependency(t, "start/spring.md", version)), "package")
 			checkVisits(t, n, newBoot(t, boot[1], "-jar", filepath.Join(dir, "target/app-1.jar")))
@@ -52,7 +54,7 @@ func TestProjectsOutside(t *testing.T) {
 func dependency(t *testing.T, page, version string) string {
 	t.Helper()
 	element := regexp.MustCompile(`(?s)<dependency>\s*<groupId>io\.github\.sessnode<.*?</dependency>`)
-	found := element.FindString(read(t, "../../docs/"+page))
+	found := element.FindString(testsite.Read(t, "../../docs/"+page))
 	if !strings.Contains(found, guideVersion) {
 		t.Fatalf("%s shows no dependency on version %s", page, guideVersion)
 	}
@@ -61,7 +63,7 @@ func dependency(t *testing.T, page, version string) string {
 
 func build(t *testing.T, dir, repository, project string, goals ...string) {
 	t.Helper()
-	pom := write(t, filepath.Join(dir, "pom.xml"), fmt.Sprintf(`<project>
+	pom := testsite.Write(t, filepath.Join(dir, "pom.xml"), fmt.Sprintf(`<project>
 		<modelVersion>4.0.0</modelVersion><groupId>org.example</groupId><artifactId>app</artifactId><version>1</version>%s</project>`, project))
 	args := append([]string{"--batch-mode", "--no-transfer-progress", "-Dmaven.repo.local=" + repository, "--file", pom}, goals...)
 	if said, err := exec.CommandContext(t.Context(), "mvn", args...).CombinedOutput(); err != nil {

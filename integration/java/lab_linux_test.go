@@ -79,7 +79,7 @@ func TestLabWithoutRoot(t *testing.T) {
 		}
 		return json.Unmarshal(document, &shown)
 	})
-	java := slices.Concat([]string{"java"}, jvmFlags,
+	java := slices.Concat([]string{"java"}, testsite.JVMFlags,
 		[]string{"-cp", "bin/" + filepath.Base(jar), "bin/Cart.java", strings.Join(shown.Addresses(), ","), shown.KeyFile})
 	redis := "redis://" + shown.Redis
 

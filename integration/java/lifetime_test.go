@@ -143,8 +143,8 @@ func setLifetime(t *testing.T, k *keeper, limit time.Duration) (unset func()) {
 		return func() { k.Args = k.Args[:len(k.Args)-1] }
 	}
 	path, attribute := filepath.Join(k.Dir, "conf/context.xml"), fmt.Sprintf(" lifetime=%q", limit)
-	edit(t, path, " keyFile=", attribute+" keyFile=")
-	return func() { edit(t, path, attribute, "") }
+	testsite.Edit(t, path, " keyFile=", attribute+" keyFile=")
+	return func() { testsite.Edit(t, path, attribute, "") }
 }
 
 // startAging starts a server with a maximum age, and lets it load its classes, which can take longer than a short limit.

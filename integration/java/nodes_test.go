@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -51,8 +50,8 @@ func startCluster(t *testing.T, conf localcluster.Config) *nodes {
 	clientKey, err := key.ClientKey()
 	must(t, err)
 	conf.Dir, conf.Binary = testenv.LogDir(t), cmp.Or(conf.Binary, filepath.Join(*bin, "sessnode"))
-	n := &nodes{keyFile: write(t, filepath.Join(conf.Dir, "client.key"), clientKey.Text())}
-	conf.Flags = append(conf.Flags, "-key-file", write(t, filepath.Join(conf.Dir, "cluster.key"), key.Text()), "-settle", "1s")
+	n := &nodes{keyFile: testsite.Write(t, filepath.Join(conf.Dir, "client.key"), clientKey.Text())}
+	conf.Flags = append(conf.Flags, "-key-file", testsite.Write(t, filepath.Join(conf.Dir, "cluster.key"), key.Text()), "-settle", "1s")
 	n.Cluster = testcluster.NewProcesses(t, conf)
 	testcluster.StartProcesses(t, n.Cluster, client.Config{Key: key})
 	return n
@@ -87,21 +86,6 @@ func (n *nodes) awaitPrimary(t *testing.T, p *child.Process) (sessions int) {
 		return nil
 	})
 	return sessions
-}
-
-// write makes a file and its directory, and returns its path.
-func write(t *testing.T, path, text string) string {
-	t.Helper()
-	must(t, os.MkdirAll(filepath.Dir(path), 0o700))
-	must(t, os.WriteFile(path, []byte(text), 0o600))
-	return path
-}
-
-func read(t *testing.T, path string) string {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	must(t, err)
-	return string(text)
 }
 
 func must(t *testing.T, err error) {

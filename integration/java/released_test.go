@@ -110,7 +110,7 @@ type keeper struct {
 func newTomcatKeeper(t *testing.T, major, jar string, n *nodes) *keeper {
 	t.Helper()
 	s, user := newTomcat(t, major, managerLine(n), append(slices.Clone(shopSources), "shop/Keepsakes.java")...), "user-"+major
-	edit(t, filepath.Join(s.Dir, "conf/tomcat-users.xml"), "</tomcat-users>",
+	testsite.Edit(t, filepath.Join(s.Dir, "conf/tomcat-users.xml"), "</tomcat-users>",
 		`<user username="`+user+`" password="secret" roles="customer"/></tomcat-users>`)
 	return &keeper{
 		server: s, jars: []string{jar}, app: "ROOT", user: user,
@@ -138,7 +138,7 @@ func startWithJars(t *testing.T, dir string, keepers []*keeper) {
 	var servers []*server
 	for _, k := range keepers {
 		for _, jar := range k.jars {
-			write(t, filepath.Join(k.Dir, "lib", jar+".jar"), read(t, fileIn(t, dir, jar, "jar")))
+			testsite.Write(t, filepath.Join(k.Dir, "lib", jar+".jar"), testsite.Read(t, fileIn(t, dir, jar, "jar")))
 		}
 		servers = append(servers, k.server)
 	}

@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,9 +17,6 @@ import (
 	"github.com/sessnode/sessnode/internal/harness/testsite"
 	"github.com/sessnode/sessnode/internal/harness/webapp"
 )
-
-// jvmFlags make a JVM start sooner.
-var jvmFlags = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"}
 
 // server is a JVM that serves an application over HTTP at Addr.
 type server struct {
@@ -37,39 +33,15 @@ func (s *server) url(path string) string { return "http://" + s.Addr + "/" + pat
 // is compiled from the sources.
 func newTomcat(t *testing.T, major, line string, sources ...string) *server {
 	t.Helper()
-	home, jar, namespace := tomcatHome(t, major), "sessnode-tomcat", "jakarta."
+	jar, namespace := "sessnode-tomcat", "jakarta."
 	if major == "9" {
 		jar, namespace = "sessnode-tomcat9", "javax."
 	}
 	base := testenv.LogDir(t)
-	s := &server{tellsInLogout: true, Process: testsite.NewServer(t, webapp.Program{
-		Name: "tomcat-" + filepath.Base(home), Data: base, Command: []string{filepath.Join(home, "bin/catalina.sh"), "run"},
-		Env: []string{"CATALINA_HOME=" + home, "CATALINA_BASE=" + base, "CATALINA_OPTS=" + strings.Join(javaFlags(base), " ")},
+	return &server{tellsInLogout: true, Process: testsite.NewTomcat(t, testsite.Tomcat{
+		Home: tomcatHome(t, major), Base: base, Jar: builtFile(t, jar, "jar"), Context: line,
+		Flags: javaFlags(base), Sources: sources, Namespace: namespace,
 	})}
-	must(t, os.CopyFS(filepath.Join(s.Dir, "conf"), os.DirFS(filepath.Join(home, "conf"))))
-	must(t, os.Remove(filepath.Join(s.Dir, "conf/logging.properties"))) // so that all logs go to the process's output
-	must(t, os.Mkdir(filepath.Join(s.Dir, "temp"), 0o700))
-	host, port, _ := net.SplitHostPort(s.Addr) // FreeAddrs made it
-	edit(t, filepath.Join(s.Dir, "conf/server.xml"), `<Server port="8005"`, `<Server port="-1"`)
-	edit(t, filepath.Join(s.Dir, "conf/server.xml"), `<Connector port="8080"`, fmt.Sprintf(`<Connector address=%q port=%q`, host, port))
-	edit(t, filepath.Join(s.Dir, "conf/context.xml"), "</Context>", line+"</Context>")
-	manager := write(t, filepath.Join(s.Dir, "lib", jar+".jar"), read(t, builtFile(t, jar, "jar")))
-
-	libraries := filepath.Join(home, "lib/servlet-api.jar") + string(os.PathListSeparator) + manager
-	args := []string{"-cp", libraries, "-d", filepath.Join(s.Dir, "webapps/ROOT/WEB-INF/classes")}
-	for _, flag := range jvmFlags {
-		args = append(args, "-J"+flag)
-	}
-	for _, source := range sources {
-		text := strings.ReplaceAll(read(t, source), "jakarta.", namespace)
-		args = append(args, write(t, filepath.Join(s.Dir, "src", filepath.Base(source)), text))
-	}
-	if len(sources) > 0 {
-		if said, err := exec.CommandContext(t.Context(), "javac", args...).CombinedOutput(); err != nil {
-			t.Fatalf("javac: %v\n%s", err, said)
-		}
-	}
-	return s
 }
 
 // managerLine is all that a Tomcat is told of the nodes.
@@ -115,7 +87,7 @@ func (s *server) kill() {
 
 // javaFlags returns the flags of a server whose files are in a directory.
 func javaFlags(dir string) []string {
-	return append(slices.Clone(jvmFlags), "-Dshop.ends="+endsFile(dir))
+	return append(slices.Clone(testsite.JVMFlags), "-Dshop.ends="+endsFile(dir))
 }
 
 // endsFile has a line for each call of the shop's sessionDestroyed.
@@ -152,15 +124,5 @@ func fileIn(t *testing.T, dir, name, extension string) string {
 // classPath returns the classes of a Maven module and its dependencies.
 func classPath(t *testing.T, module string) string {
 	t.Helper()
-	return filepath.Join(module, "target/classes") + string(os.PathListSeparator) + read(t, filepath.Join(module, "target/classpath"))
-}
-
-// edit replaces the first occurrence of a text in a file.
-func edit(t *testing.T, path, old, replacement string) {
-	t.Helper()
-	text := read(t, path)
-	if !strings.Contains(text, old) {
-		t.Fatalf("%s has no %q", path, old)
-	}
-	write(t, path, strings.Replace(text, old, replacement, 1))
+	return filepath.Join(module, "target/classes") + string(os.PathListSeparator) + testsite.Read(t, filepath.Join(module, "target/classpath"))
 }
