@@ -1,7 +1,7 @@
 # The tests with real applications, PostgreSQL, Prometheus and a browser.
 
 .PHONY: chaos-app-test visitors-test integration-packages console-packages console-test applications-packages redis-applications redis-websockets redis-packages
-.PHONY: redis-test redis-sites proxy-test direct-test sites-test standby-service-test start-pages-test archive-packages archive-test alerts-test dashboard-test alerts-record
+.PHONY: redis-test redis-sites proxy-test direct-test outages-test sites-test standby-service-test start-pages-test archive-packages archive-test alerts-test dashboard-test alerts-record
 
 integration-packages: # all that the integration tests of .ci/run need from Debian, npm and PyPI, and Helm
 	.ci/debian-packages $(sort $(DEBIAN_REDIS) $(DEBIAN_APPS) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS))
@@ -80,6 +80,12 @@ proxy-test: build redis-packages ## those sites through sessnode proxy while a m
 direct-test: build redis-packages ## the settings of docs/operations/direct-connections.md while a machine goes silent; needs root
 	.ci/debian-packages haproxy:haproxy openssl:openssl
 	$(GO) test ./integration/failover -count 1 -timeout 10m -v -run '^TestDirectConnections$$' -sessnode $(CURDIR)/bin/sessnode -direct
+
+outages-test: build java-tools java bin/tomcat/$(TOMCAT_11) ## Express, PHP-FPM, Django, Rails and Tomcat while two of five nodes are silent: the other visitors must be served; installs them (root), needs an idle machine; three minutes
+	.ci/debian-packages $(DEBIAN_REDIS) php-fpm nginx-light:nginx
+	$(MAKE) examples/redis/express/node_modules
+	$(GO) test ./integration/outages -count 1 -timeout 15m -v -sessnode $(CURDIR)/bin/sessnode \
+		-tomcat $(CURDIR)/bin/tomcat/$(TOMCAT_11) -jar $(CURDIR)/bin/java/sessnode-tomcat-$(JAR_VERSION).jar $(ARGS)
 
 standby-service-test: build ## the commands of docs/operations/sites.md for a standby, under systemd in four containers; needs root and Debian 12; three minutes
 	.ci/debian-packages postgresql systemd runc iproute2 redis-tools:redis-cli
