@@ -17,6 +17,9 @@ func (c *Core) refusalOf(now replica.Instant, slot uint32, st replica.Status, wh
 	if cause == "" && closedFor == 0 {
 		return replica.Result{Status: st, Detail: why}
 	}
+	if c.cluster == 0 {
+		cause = cmp.Or(cause, "this node has not entered a cluster yet, and waits for other members: see 'sessnode status'")
+	}
 	// A node that has joined after the replicas fell silent does not know for whom the others wait.
 	cause = cmp.Or(cause, "no copy of these sessions is in reach")
 	return replica.Result{Status: replica.StatusUnavailable, Detail: cause, ClosedFor: closedFor}
@@ -27,6 +30,10 @@ func (c *Core) refusalOf(now replica.Instant, slot uint32, st replica.Status, wh
 func (c *Core) closedFor(now replica.Instant, slot uint32) time.Duration {
 	if c.CutOff(now) != "" {
 		return now.Mono - c.guard.cutOffSince()
+	}
+	upFor := now.Mono - c.lifecycle.startedAt
+	if c.cluster == 0 && upFor > c.cfg.refuseAfter() { // After a full stop, a node waits for the disks of the others.
+		return upFor
 	}
 	s := &c.slots[slot]
 	if s.lostSince == 0 || now.Mono-s.lostSince <= c.cfg.refuseAfter() {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/cluster/closedslot"
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/internal/session/model"
@@ -141,6 +142,26 @@ func TestUserCommandsFailAtOnce(t *testing.T) {
 			if took := time.Since(began); took >= promptMax || !errors.Is(err, replica.ErrUnavailable) {
 				t.Errorf("%s: got %v after %v, want a refusal at once", do, err, took)
 			}
+		}
+	})
+}
+
+// After a full stop, the first node that returns waits for the disks of the others.
+func TestNodeThatWaitsForDisksRefusesAtOnce(t *testing.T) {
+	testenv.Slow(t)
+	log := logOnFailure(t)
+	synctest.Test(t, func(t *testing.T) {
+		b := bystanderCell{setup: setup{nodes: 2, backups: 1, slots: drawnSlots, hasDisks: true}, kind: crashed, away: 2}
+		c := startCluster(t, b.setup, log)
+		time.Sleep(2 * time.Second) // The disks take the members.
+		b.beginOutage(c)
+		defer b.endOutage(c)
+		c.start(1)
+		time.Sleep(sparedAfter)
+		began := time.Now()
+		_, err := c.nodeAt(1).Load(closedslot.WithSharedTimeout(t.Context()), &replica.Load{Key: replica.Key{App: "default", ID: "any"}})
+		if took := time.Since(began); took >= promptMax || closedslot.For(err) == 0 {
+			t.Errorf("got %v after %v, want a refusal for a closed slot at once", err, took)
 		}
 	})
 }
