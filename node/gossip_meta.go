@@ -49,6 +49,9 @@ const metaOrdered = 1 << 5
 // metaAtCapacity is the flag of a member that cannot take a share of another member's slots.
 const metaAtCapacity = 1 << 6
 
+// metaCalled is the flag of a node that turns a cluster away for now. The nodes that have met it bootstrap no cluster meanwhile.
+const metaCalled = 1 << 7
+
 var errMeta = errors.New("gossip: member speaks another version; upgrade the older of the two")
 
 func (m meta) encode() []byte {
@@ -143,6 +146,9 @@ func (n *Node) meta() meta {
 	}
 	if n.illness.opinion.IsAtCapacity {
 		m.flags |= metaAtCapacity
+	}
+	if n.isCalled() {
+		m.flags |= metaCalled
 	}
 	return m
 }

@@ -1,133 +1,185 @@
 package node
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
+	"hash/fnv"
 	"slices"
 
+	"github.com/sessnode/sessnode/node/internal/entry"
+	"github.com/sessnode/sessnode/node/internal/seeds"
 	"github.com/sessnode/sessnode/replica"
+	"github.com/sessnode/sessnode/store"
 )
 
-// A node enters a cluster only through its own Config.Join or its saved state. Say that A and B miss their member C, and keep calling at
-// its address, which N of another cluster with the same key has got since. If N accepted that call, its own cluster would follow it, and
-// each cluster would serve the sessions of the other.
-//
-// So a node takes a cluster id only from the member list of a node that has answered its own call at an address in Config.Join. A first
-// node, whose Config.Join names no other, has nobody to call, and takes the id of a caller. That caller's Config.Join must name it: at an
-// address that a node only remembers, it talks to nobody but a node with its own cluster id. Gossip packets also go to the addresses of
-// dead members, so a new node, which has no id to compare, is admitted only from a search's member list.
+// Package entry decides which cluster this node enters. This file supplies its facts, and carries out its decisions.
 
 var (
-	errUninvited = errors.New("this node's -join has not led to its cluster")
-	errHearsay   = errors.New("it has no cluster id, and no search has met it")
-	errStranger  = errors.New("the node there is not of the cluster that " + otherID)
+	errNotYet   = errors.New("this node first looks for its cluster through -join and its saved state")
+	errHearsay  = errors.New("it has no cluster id, and no search has met it")
+	errStranger = errors.New("the node there is not of the cluster that " + otherID)
 )
 
-// leads is where searches have led this node. Each table is emptied at knownMax entries, and later searches fill it again. Node.mu guards it.
-type leads struct {
-	nodes    map[string]replica.Member // nodes has the node that answered last at each address in Config.Join.
-	clusters map[uint64]bool           // clusters has the ids in the member lists of those nodes.
-	newNodes map[replica.Boot]bool     // newNodes has the nodes without an id in the member lists that were accepted.
+// otherID marks the error for two clusters that differ only in their ids. Memberlist keeps only the text.
+const otherID = "this node belongs to"
+
+// entrySelf describes this node. Node.mu is held.
+func (n *Node) entrySelf() entry.Self {
+	return entry.Self{Cluster: n.core.Cluster(), Saved: n.members.lastCluster, Age: n.cfg.Clock().Mono - n.bootedAt, Remembered: n.knownOthers()}
 }
 
-func newLeads() leads {
-	return leads{nodes: map[string]replica.Member{}, clusters: map[uint64]bool{}, newNodes: map[replica.Boot]bool{}}
-}
-
-// putBounded adds an entry to a table of leads.
-func putBounded[K comparable, V any](table map[K]V, key K, value V) {
-	if _, has := table[key]; !has && len(table) >= knownMax {
-		clear(table)
+// entryPeer describes another node. Node.mu is held.
+func (n *Node) entryPeer(m meta) entry.Peer {
+	return entry.Peer{
+		Boot: m.boot, Name: m.name, Addr: m.addr, Cluster: m.cluster, Saved: m.settings.lastCluster, Join: m.settings.join,
+		IsDraining:   m.flags&metaDraining != 0,
+		Fits:         m.name != n.self.Name && n.checkFit(m) == nil,
+		IsLive:       n.isLive(m),
+		RememberedAt: n.members.known[m.name].addr,
 	}
-	table[key] = value
 }
 
-// hasReached reports whether an incarnation has answered at an address in Config.Join.
-func (l *leads) hasReached(peer meta) bool {
-	for _, m := range l.nodes {
-		if m.Boot == peer.boot {
-			return true
-		}
+func (n *Node) entryPeers(metas []meta) []entry.Peer {
+	peers := make([]entry.Peer, len(metas))
+	for i, m := range metas {
+		peers[i] = n.entryPeer(m)
 	}
-	return false
+	return peers
 }
 
-// leadTo reports whether Config.Join has led to a peer, or to its cluster.
-func (l *leads) leadTo(peer meta) bool {
-	return l.clusters[peer.clusterOrSaved()] || l.hasReached(peer)
+// isLive reports whether an incarnation is a live member already. Node.mu is held.
+func (n *Node) isLive(peer meta) bool {
+	return slices.ContainsFunc(n.members.alive, func(m replica.Member) bool { return m.Boot == peer.boot })
 }
 
-// clusterOrSaved returns the id of a node's cluster, else its saved one. It is zero for a new node.
-func (m meta) clusterOrSaved() uint64 { return cmp.Or(m.cluster, m.settings.lastCluster) }
+// ownCluster returns the cluster id that other members must have. Node.mu is held.
+func (n *Node) ownCluster() uint64 { return n.members.gate.Own(n.entrySelf()) }
 
 // checkAnswer returns an error if a search must not exchange member lists with the node that has answered at an address.
 func (n *Node) checkAnswer(addr string, peer meta) error {
-	isListed := slices.Contains(n.seeds.Current(), addr)
+	if peer.boot == n.self.Boot {
+		return nil
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	own := n.ownCluster()
-	switch {
-	case peer.boot == n.self.Boot:
-	case isListed:
-		putBounded(n.members.leads.nodes, addr, peer.member())
-	case own == 0 || peer.clusterOrSaved() != own:
+	if !n.members.gate.Answer(n.entrySelf(), addr, n.entryPeer(peer)) {
 		return errStranger
 	}
+	n.noteAnswer(addr, peer)
+	n.noteClusterOf(peer) // The exchange ends at the first member that is refused, which may be another.
 	return nil
 }
 
-// noteClusters records the cluster ids of the live nodes in a search's exchange, if this node may still take one. Node.mu is held.
-func (n *Node) noteClusters(peers []meta) {
-	l := &n.members.leads
-	mayTakeID := n.core.Cluster() == 0 && (n.isFirst() || slices.ContainsFunc(peers, l.hasReached))
-	if !mayTakeID {
-		return
+// chooseCluster takes the cluster id of the live members in a search's exchange, if this node belongs with them. own are its own.
+func (n *Node) chooseCluster(own, theirs []meta) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	peers := n.entryPeers(theirs)
+	if id := n.members.gate.Exchange(n.entrySelf(), peers); id != 0 {
+		n.log.Warn("the cluster was bootstrapped again with a new id: joining it", "cluster", fmt.Sprintf("%016x", id),
+			"remembered", fmt.Sprintf("%016x", n.members.lastCluster))
+		n.members.lastCluster = id
+		n.core.Remember(id)
 	}
-	for _, m := range peers {
-		if id := m.clusterOrSaved(); id != 0 {
-			putBounded(l.clusters, id, true)
+	clusters := map[uint64][]entry.Peer{}
+	for _, p := range peers {
+		if p.Name != n.self.Name {
+			clusters[p.Cluster] = append(clusters[p.Cluster], p)
+		}
+	}
+	for id, others := range clusters {
+		fellows := slices.DeleteFunc(slices.Clone(own), func(m meta) bool { return m.boot == n.self.Boot || n.isElsewhere(m) })
+		if n.members.gate.ShouldMerge(n.entrySelf(), n.entryPeers(fellows), others) {
+			n.log.Warn("the nodes in -join bootstrapped two clusters: merging this one into the other", "cluster", fmt.Sprintf("%016x", id),
+				"former", fmt.Sprintf("%016x", n.core.Cluster()))
+			n.core.MergeInto(id)
 		}
 	}
 }
 
-// noteNewNodes records the nodes without an id in a search's member list, which this node has accepted.
-func (n *Node) noteNewNodes(peers []meta) {
+// admitList records that all members of a search's exchange have passed the checks.
+func (n *Node) admitList(theirs []meta) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, m := range peers {
-		if m.clusterOrSaved() == 0 {
-			putBounded(n.members.leads.newNodes, m.boot, true)
-		}
-	}
+	n.members.gate.AdmitList(n.entryPeers(theirs))
 }
 
 // checkHearsay returns an error if a peer has no cluster id, and is known only from gossip.
 func (n *Node) checkHearsay(peer meta) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if peer.clusterOrSaved() == 0 && !n.members.leads.newNodes[peer.boot] && !n.isLive(peer) {
+	if n.members.gate.IsHearsay(n.entryPeer(peer)) {
 		return errHearsay
 	}
 	return nil
 }
 
-// checkEntry returns an error if a peer would bring this new node into a cluster that its Config.Join has not led to. New nodes admit
-// each other, because either may be the only one that names the other. Node.mu is held.
-func (n *Node) checkEntry(peer meta) error {
-	id := peer.clusterOrSaved()
-	if n.ownCluster() == 0 && id != 0 && !n.members.leads.leadTo(peer) {
-		return fmt.Errorf("%w, %016x", errUninvited, id)
+// checkCluster returns an error if a peer's cluster id or settings keep it out of this node's cluster. Node.mu is held.
+func (n *Node) checkCluster(peer meta) error {
+	refusal := n.members.gate.Check(n.entrySelf(), n.entryPeer(peer))
+	switch refusal {
+	case entry.OtherCluster:
+		return fmt.Errorf("%w: %016x, "+otherID+" %016x: %s", ErrOtherCluster, peer.cluster, n.ownCluster(), n.otherClusterRemedy())
+	case entry.RemembersOther:
+		return fmt.Errorf("remembers cluster %016x, "+otherID+" %016x", peer.settings.lastCluster, n.ownCluster())
 	}
-	return nil
+	err := n.checkFit(peer)
+	if err == nil && refusal == entry.NotYet {
+		return errNotYet
+	}
+	return err
 }
 
-// isFirst reports whether Config.Join names no other node. A name that does not resolve may stand for others.
-func (n *Node) isFirst() bool {
-	isOther := func(addr string) bool { return !n.isOwn(addr) }
-	mayNameOthers := func(seed string) bool {
-		found := n.seeds.Addresses(seed)
-		return len(found) == 0 || slices.ContainsFunc(found, isOther)
+// isCalled reports whether this node turns a cluster away for now. Node.mu is held.
+func (n *Node) isCalled() bool {
+	if n.core.Cluster() != 0 {
+		return false // This saves a look at the clock in every tick.
 	}
-	return len(n.seeds.Unresolved()) == 0 && !slices.ContainsFunc(n.cfg.Join, mayNameOthers)
+	_, isWaiting := n.members.gate.Waiting(n.entrySelf())
+	return isWaiting
+}
+
+// calledMember returns the name of another live member that turns a cluster away for now, or "". If the others bootstrapped a cluster, that
+// member would be in it too.
+func (n *Node) calledMember() string {
+	for _, m := range n.gossip.alive() {
+		if m.flags&metaCalled != 0 && m.boot != n.self.Boot {
+			return m.name
+		}
+	}
+	return ""
+}
+
+// digestJoin returns an order-independent hash of Config.Join. A list of IP addresses may omit the node itself.
+func (n *Node) digestJoin() uint64 {
+	list := slices.Clone(n.cfg.Join)
+	if allNumeric(list) && !slices.ContainsFunc(list, n.isOwn) {
+		list = append(list, n.self.Addr)
+	}
+	slices.Sort(list)
+	h := fnv.New64a()
+	fmt.Fprint(h, slices.Compact(list))
+	return h.Sum64()
+}
+
+func allNumeric(addrs []string) bool {
+	return !slices.ContainsFunc(addrs, func(a string) bool { return !seeds.IsNumeric(a) })
+}
+
+// otherClusterRemedy says what to do about a node of another cluster in Config.Join.
+func (n *Node) otherClusterRemedy() string {
+	const remedy = "correct -join; or, to merge the two, restart the nodes of both with one -join list that names them all"
+	const discard = remedy + "; or, to join without this node's sessions, "
+	_, isArchived := n.cfg.Store.(store.Archived)
+	switch path := n.cfg.statePath(); {
+	case isArchived: // the archive has the id too
+		return remedy
+	case n.cfg.Store != nil && path != "":
+		return discard + "remove " + path + " and give it an empty -disk"
+	case n.cfg.Store != nil:
+		return discard + "give it an empty -disk"
+	case path != "":
+		return discard + "remove " + path
+	}
+	return remedy
 }

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -131,47 +132,231 @@ func TestReusedAddressesKeepClustersApart(t *testing.T) {
 	})
 }
 
-// A cluster keeps calling at the address of its dead member n3, where a node of another cluster waits for its own members.
+// A cluster keeps calling at the address of its dead member n3, where a node of another cluster waits for its DNS, or has another name.
 func TestCallersDoNotTakeInAStranger(t *testing.T) {
-	elsewhere := []string{"10.0.0.8:7946", "10.0.0.9:7946"}
 	for name, test := range map[string]struct {
+		name     string
 		isListed bool     // isListed means that the cluster's join list names the address.
 		join     []string // join is the stranger's list.
 		hasState bool
 	}{
-		"a new node at a listed address":                     {isListed: true, join: elsewhere},
-		"a node with the same names in its state file":       {isListed: true, join: elsewhere, hasState: true},
-		"a first node at an address that is only remembered": {join: []string{"10.0.0.3:7946"}},
+		"a new node at a listed address":                     {name: "n3", isListed: true, join: serviceName},
+		"a node with the same names in its state file":       {name: "n3", isListed: true, join: serviceName, hasState: true},
+		"a first node at an address that is only remembered": {name: "m3", join: addresses(3)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := t.TempDir()
-			stranger := func(cfg *node.Config) { cfg.Name, cfg.Join, cfg.Expect, cfg.StateDir = "n3", test.join, 3, dir }
-			if test.hasState {
-				inDir := func(cfg *node.Config) { cfg.StateDir = dir }
-				runCluster(t, 3, inDir, func(c *cluster) { c.wait(20 * time.Second); time.Sleep(2 * time.Second) })
-			}
-			listing := func(cfg *node.Config) {
-				if !test.isListed {
-					cfg.Join = cfg.Join[:2]
-				}
-			}
-			runCluster(t, 3, listing, func(c *cluster) {
-				c.wait(20 * time.Second)
-				c.kill(2)
-				time.Sleep(5 * time.Second)
-				c.start(2, stranger)
-				time.Sleep(10 * time.Second)
-				if id := c.nodes[2].node.Cluster(); id != 0 {
-					c.t.Errorf("the stranger is in cluster %x", id)
-				}
-				for i, want := range []int{2, 2, 1} {
-					if got := c.nodes[i].node.Status().Members; len(got) != want {
-						c.t.Errorf("n%d has %d members, want %d", i+1, len(got), want)
+			runFleet(t, func(f *fleet) {
+				others := f.machines(serviceName, 3, 1, 5, 6) // One of its members had the address that the namesake has now.
+				stranger := others[2]
+				if test.hasState {
+					f.bootstrap(others)
+					time.Sleep(2 * time.Second)
+					for _, m := range others {
+						m.run.Kill()
 					}
+				}
+				list := addresses(1, 2)
+				if test.isListed {
+					list = addresses(1, 2, 3)
+				}
+				callers := f.machines(list, 3, 1, 2, 3)
+				f.bootstrap(callers)
+				callers[2].run.Kill()
+				time.Sleep(5 * time.Second)
+				stranger.name, stranger.host, stranger.join = test.name, 3, test.join
+				stranger.resolve()
+				f.start(stranger)
+				time.Sleep(40 * time.Second)
+				if id := stranger.run.Cluster(); id != 0 {
+					f.t.Errorf("the stranger is in cluster %x", id)
+				}
+				f.await(0, callers[:2], lacksCopies)
+				if got := stranger.run.Status().Members; len(got) != 1 {
+					f.t.Errorf("the stranger has the members %+v", got)
 				}
 			})
 		})
 	}
+}
+
+// Two clusters have one key, and the same names. The n3 of the second returns at the address of the missing n3 of the first, which keeps
+// calling there. For a while, the node's own -join is of no use. The rows that end in the caller's cluster are the accepted limit that
+// chaos/check/CONTRACT.md names under G11: nothing tells such a node from the member that the callers miss.
+func TestReusedAddressOfAMissingMember(t *testing.T) {
+	testenv.Slow(t)
+	for name, test := range map[string]struct {
+		join        []string
+		keepsState  bool
+		early       []int // early is what its DNS name resolves to at first.
+		rightAfter  time.Duration
+		joinsCaller bool
+	}{
+		"its seeds are listed by address":                    {join: addresses(4, 5)},
+		"it has no DNS for 30 s":                             {join: serviceName, rightAfter: 30 * time.Second},
+		"its DNS is outdated for 30 s":                       {join: serviceName, early: []int{8, 9}, rightAfter: 30 * time.Second},
+		"it has its state, and no DNS":                       {join: serviceName, keepsState: true, rightAfter: time.Minute},
+		"limit: it has no DNS for longer than the wait":      {join: serviceName, rightAfter: time.Minute, joinsCaller: true},
+		"limit: its DNS leads to the other cluster":          {join: serviceName, early: []int{1}, rightAfter: 10 * time.Second, joinsCaller: true},
+		"limit: its DNS shows it only itself":                {join: serviceName, early: []int{3}, rightAfter: 10 * time.Second, joinsCaller: true},
+		"limit: it is listed there while its seeds are down": {join: addresses(8, 9), joinsCaller: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runFleet(t, func(f *fleet) {
+				callers, own := f.machines(addresses(1, 2, 3), 3, 1, 2, 3), f.machines(serviceName, 3, 4, 5, 6)
+				f.bootstrap(callers)
+				f.bootstrap(own)
+				time.Sleep(2 * time.Second)
+				m := own[2]
+				callers[2].run.Kill()
+				m.run.Kill()
+				if !test.keepsState {
+					f.wipe(m)
+				}
+				time.Sleep(12 * time.Second)
+				m.host, m.join = 3, test.join
+				m.resolve(test.early...)
+				f.start(m)
+				time.Sleep(test.rightAfter)
+				m.resolve(4, 5, 3)
+				with, without := own, callers[:2]
+				if test.joinsCaller {
+					with, without = append(callers[:2:2], m), own[:2]
+				}
+				f.await(15*time.Second, with, lacksCopies)
+				f.await(0, without, lacksCopies)
+			})
+		})
+	}
+}
+
+// A node without state waits for DNS for less than a minute, and says so. The only seed of a cluster does not wait.
+func TestOnlyANodeThatNeedsDNSWaits(t *testing.T) {
+	runFleet(t, func(f *fleet) {
+		all := f.machines(seedNames[:1], 2, 1, 2)
+		sessions := f.bootstrap(all)
+		f.wipe(all[0])
+		time.Sleep(8 * time.Second)
+		f.start(all[0])
+		f.await(3*time.Second, all, lacksOneID)
+		f.await(20*time.Second, all, lacksCopies)
+
+		log := &lines{}
+		f.wipe(all[1])
+		time.Sleep(8 * time.Second)
+		all[1].resolve()
+		all[1].log, all[1].joinTimeout = log.logger("n2"), 10*time.Second // A node that is being called does not give up.
+		want := "waits until " + time.Now().Add(45*time.Second).Format(time.TimeOnly) + " for the DNS names in -join"
+		f.start(all[1])
+		time.Sleep(callTime)
+		if _, why := all[1].run.Ready(); !strings.Contains(why, want) || !strings.Contains(log.text(), want) {
+			f.t.Errorf("want %q in the readiness and the log, got %q and\n%s", want, why, log.text())
+		}
+		f.await(dnsTime-callTime, all, lacksCopies)
+		f.verify(all, sessions)
+	})
+}
+
+// Three nodes return without state. A member calls the first, which waits for DNS. The other two would be enough to bootstrap a cluster.
+func TestNobodyBootstrapsWithANodeThatIsCalled(t *testing.T) {
+	runFleet(t, func(f *fleet) {
+		all := f.machines(seedNames, 2, 1, 2, 3, 4)
+		f.backups = 2
+		sessions := f.bootstrap(all)
+		f.wipe(all[0])
+		f.await(30*time.Second, all[1:], lacksCopies)
+		f.wipe(all[1:3]...)
+		time.Sleep(15 * time.Second)
+		f.start(all[0])
+		time.Sleep(callTime)
+		f.net.Partition(hosts(2, 3), hosts(4)) // The member must not happen to call these two in time.
+		f.start(all[1:3]...)
+		time.Sleep(callTime)
+		if _, why := all[1].run.Ready(); !strings.Contains(why, "waits for n1") {
+			f.t.Errorf("n2 is in cluster %x, and says %q", all[1].run.Cluster(), why)
+		}
+		f.net.Heal()
+		f.await(dnsTime, all, lacksCopies)
+		f.verify(all, sessions)
+	})
+}
+
+// The other members have bootstrapped the cluster again without their state. A node that still has its own finds them where it remembers
+// them, so it need not wait for its -join.
+func TestSavedStateLeadsToTheNewID(t *testing.T) {
+	for name, join := range map[string][]string{"its seed was retired": addresses(9), "its seed has no DNS record": {"gone.test:7946"}} {
+		t.Run(name, func(t *testing.T) {
+			runFleet(t, func(f *fleet) {
+				all := f.machines(addresses(1, 2), 0, 1, 2, 3)
+				f.bootstrap(all)
+				time.Sleep(2 * time.Second)
+				all[2].run.Kill()
+				f.wipe(all[:2]...)
+				sessions := f.bootstrap(all[:2])
+				all[2].join = join
+				f.start(all[2])
+				f.await(3*time.Second, all, lacksOneID)
+				f.await(20*time.Second, all, lacksCopies)
+				f.verify(all, sessions)
+			})
+		})
+	}
+}
+
+// n4 has no DNS. It meets n5, which then joins the running three, and brings n4 into their member list. n5 may crash just then.
+func TestNewNodeFollowsTheOneThatItHasMet(t *testing.T) {
+	for name, crashes := range map[string]bool{"that one stays": false, "that one crashes": true} {
+		t.Run(name, func(t *testing.T) {
+			runFleet(t, func(f *fleet) {
+				all := f.machines(serviceName, 3, 1, 2, 3, 4, 5)
+				for _, m := range all[:3] {
+					m.resolve(1, 2, 3)
+				}
+				sessions := f.bootstrap(all[:3])
+				all[3].resolve()
+				all[4].resolve(4, 5)
+				f.start(all[3:]...)
+				time.Sleep(3 * time.Second)
+				all[4].resolve(1, 2, 3, 4, 5)
+				if crashes {
+					f.net.Partition(hosts(4), hosts(5))
+				}
+				f.await(callTime, []*machine{all[0], all[4]}, lacksOneID)
+				if crashes {
+					all[4].run.Kill()
+					all = all[:4]
+				}
+				f.await(searchesTime, all, lacksOneID)
+				f.await(callTime, all[3:4], func([]*machine) error {
+					if got := all[3].run.Status().Members; len(got) < len(all) {
+						return fmt.Errorf("n4 has only the members %+v", got)
+					}
+					return nil
+				})
+				f.await(20*time.Second, all, lacksCopies)
+				f.drain(all[0])
+				f.verify(all[1:], sessions)
+			})
+		})
+	}
+}
+
+// The list of a new node leads to two clusters, and both admit it. The one that it does not enter must not keep it as a member.
+func TestNodeThatEntersAnotherClusterIsNoMember(t *testing.T) {
+	runFleet(t, func(f *fleet) {
+		entered, other := f.machines(addresses(1, 2), 2, 1, 2), f.machines(addresses(3, 4), 2, 3, 4)
+		f.bootstrap(entered)
+		f.bootstrap(other)
+		m := f.machines(addresses(1, 3), 2, 5)[0]
+		m.name = "n3"
+		f.start(m)
+		time.Sleep(time.Second)
+		if m.run.Cluster() == other[0].run.Cluster() {
+			entered, other = other, entered
+		}
+		f.await(searchesTime, other, lacksCopies)
+		f.await(searchesTime, append(entered, m), lacksCopies)
+		f.drain(other[0])
+	})
 }
 
 // Gossip about a new node of another cluster can reach a reused address. Nothing in it says which cluster it is meant for.

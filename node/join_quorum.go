@@ -22,7 +22,8 @@ func (n *Node) updateQuorums() error {
 func (n *Node) allowBootstrap() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.core.HoldFounding(n.members.mustJoin != nil || n.awaitsOrder())
+	isClusterCalling := n.isCalled() || n.calledMember() != ""
+	n.core.HoldFounding(n.members.mustJoin != nil || n.awaitsOrder() || isClusterCalling)
 }
 
 // rediscoveryTimeout is how long a node with a damaged state file waits for its former members to find it.
@@ -33,7 +34,7 @@ func (n *Node) bootstrapQuorum(listed int) int {
 	others := n.knownOthers()
 	expect := n.cfg.bootstrapQuorum(max(listed, others))
 	wasLastMember := n.members.lastCluster != 0 && others == 0
-	hasSearchedEnough := n.members.searched && n.cfg.Expect == 0
+	hasSearchedEnough := n.members.gate.HasSearched() && n.cfg.Expect == 0
 	switch order := n.standby.order(); {
 	case order != nil:
 		return len(order.Nodes)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/warning"
+	"github.com/sessnode/sessnode/node/internal/entry"
 	"github.com/sessnode/sessnode/node/internal/seeds"
 )
 
@@ -26,6 +27,23 @@ type Names interface {
 // lookUpAtStart bounds New's wait for the first lookups.
 const lookUpAtStart = 2 * time.Second
 
+// resolveSeeds resolves the names in Config.Join, for at most wait, and tells the gate where the list leads.
+func (n *Node) resolveSeeds(ctx context.Context, wait time.Duration) {
+	n.seeds.Refresh(ctx, &n.tasks, wait)
+	current := n.seeds.Current()
+	isOther := func(addr string) bool { return !n.isOwn(addr) }
+	isPending := func(seed string) bool { return len(n.seeds.Addresses(seed)) == 0 }
+	list := entry.List{
+		Addresses:   current,
+		HasDNS:      !allNumeric(n.cfg.Join),
+		NamesSelf:   slices.Contains(current, n.self.Addr) || slices.ContainsFunc(current, n.isOwn),
+		NamesOthers: slices.ContainsFunc(current, isOther) || len(n.seeds.Unresolved()) > 0 || slices.ContainsFunc(n.cfg.Join, isPending),
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.members.gate.SetList(list)
+}
+
 // lookupState is what a member remembers of its last lookups.
 type lookupState struct {
 	dueAt      time.Time
@@ -39,7 +57,7 @@ func (n *Node) resolveIfDue(ctx context.Context, last *lookupState) {
 	mayMissNodes := isAlone || len(n.searchAddresses()) > 0 || len(last.unresolved) > 0
 	n.noteNamedMembers()
 	if mayMissNodes || !time.Now().Before(last.dueAt) {
-		n.seeds.Refresh(ctx, &n.tasks, joinPause)
+		n.resolveSeeds(ctx, joinPause)
 		last.dueAt = time.Now().Add(resolveInterval)
 	}
 	n.mu.Lock()
@@ -62,8 +80,8 @@ func (n *Node) noteNamedMembers() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	nameAt := map[string]string{}
-	for addr, m := range n.members.leads.nodes { // A member may answer at other addresses than the one that it advertises.
-		nameAt[addr] = m.Name
+	for addr, a := range n.members.answers { // A member may answer at other addresses than the one that it advertises.
+		nameAt[addr] = a.name
 	}
 	for name, m := range n.members.known {
 		nameAt[m.addr] = name
@@ -145,7 +163,7 @@ func countByFamily(addrs []string) (v4, v6 int) {
 
 // searchAddresses lists where missing members may be: the addresses in Config.Join and those of known members, except forgotten
 // ones and those at which a live member of this cluster answers. A node without a cluster keeps calling at all addresses in Config.Join,
-// because it takes an id only from the nodes there.
+// because a node there may have found one.
 func (n *Node) searchAddresses() []string {
 	all := n.seeds.All()
 	found := map[string]bool{}
@@ -158,7 +176,9 @@ func (n *Node) searchAddresses() []string {
 	}
 	maps.Copy(found, n.members.forgotten)
 	for _, m := range alive {
-		found[m.addr] = !n.isElsewhere(m)
+		// A node that has come with another's member list may never have heard of this cluster, or have entered another.
+		isUndecided := m.cluster == 0 && n.core.Cluster() != 0 && n.peers.conns.to(m.boot) == nil
+		found[m.addr] = !n.isElsewhere(m) && !isUndecided
 	}
 	if n.core.Cluster() == 0 {
 		for _, addr := range n.seeds.All() {

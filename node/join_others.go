@@ -1,0 +1,85 @@
+package node
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/warning"
+)
+
+// This file keeps track of nodes that run in another cluster, at addresses where this node expects its own members.
+
+// otherClusterAfter is how long searches must find another cluster before the status warns of it. Clusters that merge need less.
+const otherClusterAfter = (refusalsToWarn - 1) * rejoinInterval
+
+// answer is the node that has last answered a search at an address. Times are Instant.Mono.
+type answer struct {
+	name    string
+	cluster uint64
+	since   time.Duration // since is when an unbroken series of answers from that cluster began.
+	last    time.Duration
+}
+
+// noteAnswer records who has answered at an address that this node lists, or where it remembers that node. Node.mu is held.
+func (n *Node) noteAnswer(addr string, peer meta) {
+	now := n.cfg.Clock().Mono
+	a, isKnown := n.members.answers[addr]
+	if !isKnown && len(n.members.answers) >= knownMax {
+		clear(n.members.answers) // Later searches fill it again.
+	}
+	if !isKnown || a.cluster != peer.cluster || now-a.last > n.callGap() {
+		a.since = now
+	}
+	a.name, a.cluster, a.last = peer.name, peer.cluster, now
+	n.members.answers[addr] = a
+}
+
+// otherClusterWarnings names the addresses at which searches keep finding another cluster. Node.mu is held.
+func (n *Node) otherClusterWarnings() []warning.Warning {
+	own, now := n.core.Cluster(), n.cfg.Clock().Mono
+	var places []string
+	for _, addr := range slices.Sorted(maps.Keys(n.members.answers)) {
+		a := n.members.answers[addr]
+		isOther := own != 0 && a.cluster != 0 && a.cluster != own
+		if isOther && a.last-a.since >= otherClusterAfter && now-a.last <= n.callGap() {
+			places = append(places, a.name+" ("+addr+")")
+		}
+	}
+	if len(places) == 0 {
+		return nil
+	}
+	return []warning.Warning{warning.OtherCluster.With(strings.Join(places, ", "))}
+}
+
+// noteClusterOf handles a live member that is announced with a cluster id that this node does not have. This node refuses the announcement,
+// and the member answers probes, so memberlist would keep it as it was for good. Node.mu is held.
+//
+//   - If this node has no id, it fetches the member's list at once, and so follows it.
+//   - If the member had no cluster before, it has entered another one, and is dropped.
+//   - Otherwise clusters are merging. Say that A, B and C have each bootstrapped one. A takes the id of B, while B takes that of C. A marks B,
+//     and so searches for it again, which repeats the merge.
+func (n *Node) noteClusterOf(peer meta) {
+	own := n.ownCluster()
+	if peer.cluster == 0 || peer.cluster == own {
+		return
+	}
+	isDropped := own != 0 && n.gossip.dropIfUndecided(peer)
+	if isDropped || !n.isLive(peer) || n.members.strayed[peer.addr] {
+		return
+	}
+	n.members.strayed[peer.addr] = true
+	if own == 0 {
+		background.Signal(n.searchDue)
+	}
+}
+
+// isElsewhere reports whether a live member may be in another cluster, as happens while clusters merge. Node.mu is held.
+func (n *Node) isElsewhere(m meta) bool { return n.hasOtherID(m) || n.members.strayed[m.addr] }
+
+func (n *Node) hasOtherID(m meta) bool {
+	own := n.ownCluster()
+	return own != 0 && m.cluster != 0 && m.cluster != own
+}
