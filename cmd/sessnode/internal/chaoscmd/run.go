@@ -78,6 +78,7 @@ A schedule has one fault per line: start, kind, nodes, duration.
   25s isolate node-2 5s                         45s delay node-3 5s by=40ms jitter=20ms
 Generated faults are printed in this format. The kinds, with their targets, are:
   kill, pause, restart NODE      SIGKILL, SIGSTOP or a graceful stop; the node returns at the end
+  lost-state NODE                kill it; it returns without its state file and with a dead seed; never generated
   rolling *                      restart each node in turn, each down for the duration
   join NODE                      one of the next two nodes joins, and later leaves
   cut, one-way, flap SIDE/SIDE   drop packets in both directions, from the first side, or every other half second
