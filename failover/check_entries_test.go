@@ -14,6 +14,9 @@ func (w *world) checkSent(n *simNode, m replica.Message) {
 		w.checkStamp(n, u)
 		return
 	}
+	if chunk, ok := m.(*replica.Snapshot); ok {
+		w.noteChunk(n, chunk)
+	}
 	w.checkBytes(n, m)
 }
 

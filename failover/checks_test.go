@@ -33,6 +33,8 @@ type checks struct {
 	awaited map[term]versions // see awaitPending
 	idle    map[replica.Key]*idleSession
 
+	snapshots map[uint64]*sentSnapshot // by the id of the transfer
+
 	crashes        crashes
 	factsByRequest map[replica.RequestID]*fact
 
@@ -66,6 +68,7 @@ func newChecks(slots int) checks {
 		crashes: newCrashes(), effects: map[replica.RequestID]effect{}, ended: map[replica.Key]uint64{}, idle: map[replica.Key]*idleSession{},
 		divided: make([]bool, slots), heals: make([]heal, slots), losses: map[replica.Key]loss{}, excuses: excuseCounts{},
 		awaited: map[term]versions{}, facts: make([][]*fact, slots), factsByRequest: map[replica.RequestID]*fact{},
+		snapshots: map[uint64]*sentSnapshot{},
 	}
 }
 

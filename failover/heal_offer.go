@@ -66,6 +66,7 @@ func (c *Core) receiveOffer(now replica.Instant, from replica.Boot, m replica.Me
 			send(fx, from, &replica.OfferReply{Slot: m.Slot, Transfer: m.Transfer, Chunk: m.Chunk, Refused: true})
 		} else {
 			c.noteReturnedDisk(from, m)
+			c.noteOffered(now, from, m)
 			s.data.Offer(now, from, m, fx)
 			c.retryLater(m.Slot)
 		}

@@ -54,6 +54,7 @@ func (t *tally) print(seeds, failed int, took time.Duration) {
 	fmt.Printf("%-24s %12.0f\n", "steps per second", float64(t.steps)/took.Seconds())
 	fmt.Printf("%-24s %12d\n", "commits deduplicated", t.deduped)
 	fmt.Printf("%-24s %12d\n", "cold sessions read", t.warmed)
+	fmt.Printf("%-24s %12d\n", "kept versions taken", t.named)
 	for _, counts := range []map[string]int{t.events, t.faults} {
 		for _, name := range slices.Sorted(maps.Keys(counts)) {
 			fmt.Printf("%-24s %12d\n", name, counts[name])
@@ -67,6 +68,7 @@ type tally struct {
 	virtual time.Duration
 	deduped int
 	warmed  int
+	named   int
 	events  map[string]int
 	faults  map[string]int
 }
@@ -76,7 +78,7 @@ func (w *world) tally() tally {
 	for kind, n := range w.stats.events {
 		events[string(kind)] = n
 	}
-	return tally{w.stats.steps, w.now - began, w.check.deduped, w.stats.warmed, events, w.faults.counts}
+	return tally{w.stats.steps, w.now - began, w.check.deduped, w.stats.warmed, w.stats.named, events, w.faults.counts}
 }
 
 func (t *tally) add(u tally) {
@@ -84,6 +86,7 @@ func (t *tally) add(u tally) {
 	t.virtual += u.virtual
 	t.deduped += u.deduped
 	t.warmed += u.warmed
+	t.named += u.named
 	for kind, n := range u.events {
 		t.events[kind] += n
 	}

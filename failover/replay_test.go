@@ -46,6 +46,9 @@ func TestReplay(t *testing.T) {
 	if total.deduped == 0 {
 		t.Errorf("no commit was answered from memory in %d seeds", seeds)
 	}
+	if total.named == 0 {
+		t.Errorf("no learner took a version from its kept copy in %d seeds", seeds)
+	}
 	if total.warmed == 0 {
 		t.Errorf("no cold session was used in %d seeds", seeds)
 	}

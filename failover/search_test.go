@@ -17,8 +17,12 @@ func TestSearch(t *testing.T) {
 	first, count := testenv.SeedRange(t, 8000)
 	p := player{t: t, rings: map[[2]int]map[string]*ring.Table{}}
 	failed, excused := map[string]int{}, map[string]int{}
+	naming := 0
 	for seed := first; seed < first+uint64(count); seed++ {
 		o := p.play(scriptOf(seed), false)
+		if o.hasNamed {
+			naming++
+		}
 		for _, excuse := range o.excuses {
 			excused[excuse]++
 		}
@@ -36,6 +40,7 @@ func TestSearch(t *testing.T) {
 			return
 		}
 	}
+	fmt.Printf("In %d of %d runs, a learner has taken versions from its kept copy.\n", naming, count)
 	fmt.Printf("%s has used these excuses in these shares of its runs:\n", t.Name())
 	for _, excuse := range slices.Sorted(maps.Keys(excused)) {
 		fmt.Printf("  %-48s %6.2f %%  %d of %d\n", excuse, 100*float64(excused[excuse])/float64(count), excused[excuse], count)
@@ -53,6 +58,7 @@ type outcome struct {
 	script    script // script has the moves that have happened, each with the cue at which it did.
 	violation *violation
 	excuses   []string
+	hasNamed  bool // hasNamed means that a learner has taken versions from its kept copy.
 	story     string
 }
 
@@ -65,6 +71,7 @@ func (p player) play(sc script, tells bool) (o outcome) {
 	s.cache.homes = p.rings[size]
 	defer func() {
 		o.script, o.excuses = script{sc.shape, s.moves[:s.moved]}, s.verdicts.excuses
+		o.hasNamed = s.stats.named > 0
 		switch v := recover().(type) {
 		case nil:
 		case violation:

@@ -38,8 +38,13 @@ func (b *budget) spend(now replica.Instant, sizeBytes int) { b.spendAt(now, size
 // spendAt is spend for bytes that cost more than one byte each.
 func (b *budget) spendAt(now replica.Instant, sizeBytes int, cost float64) {
 	b.sentBytes += uint64(sizeBytes)
+	b.charge(now, int(float64(sizeBytes)*cost))
+}
+
+// charge takes bytes from the budget, and does not count them as sent.
+func (b *budget) charge(now replica.Instant, sizeBytes int) {
 	at, burst := b.time(now), b.limiter.Burst()
-	for left := int(float64(sizeBytes) * cost); left > 0; left -= burst {
+	for left := sizeBytes; left > 0; left -= burst {
 		b.limiter.ReserveN(at, min(left, burst))
 	}
 }

@@ -103,7 +103,11 @@ func (s *Slot) versionForLearner(r *record) *Session {
 // versionForMerge returns the newest version of a record, with any access that this node has served and not replicated. If the session
 // is alive, that access gets a timestamp, so that it overrules an expiry by a primary on the other side of a partition.
 func (s *Slot) versionForMerge(now Instant, r *record) *Session {
-	v := r.View()
+	return s.withServedAccess(now, r, r.View())
+}
+
+// withServedAccess is versionForMerge for a caller that has the record's newest version already.
+func (s *Slot) withServedAccess(now Instant, r *record, v *Session) *Session {
 	served := s.latestServed(r.Accessed, v)
 	if v.Accessed >= served {
 		return v

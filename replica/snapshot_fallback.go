@@ -12,6 +12,7 @@ type fallback struct {
 	newest      Stamp
 	offering    offering
 	lastPrimary Boot
+	byName      map[uint64]*Session // byName has the versions as they were replicated; see nameOf.
 }
 
 // setAside returns the copy to fall back on if a snapshot that begins now is not completed, or nil. That copy is outside the table and its
@@ -26,11 +27,13 @@ func (s *Slot) setAside(now Instant) *fallback {
 	f := &fallback{
 		sessions:  Snapshot{Requests: s.requests.all(), Earlier: s.earlierAt(now.Wall)},
 		heldUnder: s.heldUnder, lineage: s.lineage, position: s.Position(), newest: s.newest,
-		offering: s.offering, lastPrimary: s.backup.lastPrimary,
+		offering: s.offering, lastPrimary: s.backup.lastPrimary, byName: make(map[uint64]*Session, s.Known()),
 	}
 	for _, key := range s.table.Keys() {
 		if r := s.table.Peek(key); r != nil {
-			f.sessions.Parts = append(f.sessions.Parts, Part{Session: s.versionForMerge(now, r)})
+			v := r.View()
+			f.sessions.Parts = append(f.sessions.Parts, Part{Session: s.withServedAccess(now, r, v)})
+			f.index(v)
 		}
 	}
 	return f

@@ -40,7 +40,10 @@ func (s *Slot) Snapshot(now Instant, from Boot, claim Claim, m *Snapshot, fx *Ef
 		fx.send(from, reply)
 		return
 	}
+	kept, lacks := s.backup.fallback.resolve(m.Named)
+	reply.Keeps, reply.Lacks = s.HasFallback(), lacks
 	if m.Chunk == s.backup.inboundSnapshot.nextChunk {
+		s.takeKept(now, kept)
 		s.takeChunk(now, m)
 	}
 	fx.send(from, reply)
@@ -58,11 +61,7 @@ func (s *Slot) takeChunk(now Instant, m *Snapshot) {
 
 func (s *Slot) mergeChunk(now Instant, m *Snapshot) {
 	for i := range m.Parts {
-		p := &m.Parts[i]
-		if !p.isValid() {
-			continue
-		}
-		if key := p.Session.Key; !s.backup.inboundSnapshot.wholeByLog[key] || s.table.PeekHead(key) == nil {
+		if p := &m.Parts[i]; p.isValid() && !s.isWholeByLog(p.Session.Key) {
 			s.mergePart(now, p)
 		}
 	}
@@ -74,6 +73,11 @@ func (s *Slot) mergeChunk(now Instant, m *Snapshot) {
 		s.earlier = AddEarlier(s.earlier, q, earlierMax)
 		s.noteRequest(q.Request, q.NotAfter)
 	}
+}
+
+// isWholeByLog reports whether a session has arrived whole through the log, and is still there.
+func (s *Slot) isWholeByLog(key Key) bool {
+	return s.backup.inboundSnapshot.wholeByLog[key] && s.table.PeekHead(key) != nil
 }
 
 // Learnt reports whether the node is a learner that has the whole snapshot.

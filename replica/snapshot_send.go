@@ -15,6 +15,8 @@ type transfer struct {
 	move                    bool  // move means that the transfer is for rebalancing, and no copy is missing.
 	started                 bool  // started means that the first chunk was answered, so updates are sent too.
 	keysLeft                []Key // keysLeft holds the keys that are not sent yet.
+	keysToName              []Key // keysToName holds the keys that the learner may have kept, and that are not named yet.
+	named                   []Key // named holds the keys that the unanswered chunk names.
 	requestsLeft            []RememberedRequest
 	nextChunk               uint32
 	unanswered              *Snapshot     // unanswered is the last chunk sent, until it is answered.
@@ -101,7 +103,7 @@ func (s *Slot) RemainingBytes(learner Boot) int {
 			n++
 		}
 	}
-	return len(t.keysLeft) * size / max(n, 1)
+	return len(t.keysToName)*namedBytes + len(t.keysLeft)*size/max(n, 1)
 }
 
 // samplesMax bounds the sessions that the estimate looks at.
@@ -159,7 +161,7 @@ func (s *Slot) SendChunk(now Instant, learner Boot, fx *Effects) (sizeBytes int)
 		if t.coldSince > 0 && t.nextChunk > 0 && len(m.Parts) == 0 {
 			return 0
 		}
-		t.sentLast = len(t.keysLeft) == 0 && len(t.requestsLeft) == 0
+		t.sentLast = len(t.keysToName)+len(t.named)+len(t.keysLeft)+len(t.requestsLeft) == 0
 		m.Last = t.sentLast
 		if m.Last {
 			m.Earlier = s.earlierAt(now.Wall)
@@ -208,9 +210,12 @@ const (
 // firstChunkBytes bounds the first chunk of a transfer, which the learner may refuse.
 const firstChunkBytes = 4 << 10
 
-// fillChunk moves sessions, then request ids, from the transfer into a chunk. A chunk exceeds its limit only for a
+// fillChunk moves names, then sessions, then request ids from the transfer into a chunk. A chunk exceeds its limit only for a
 // single larger session, and the first chunk never does.
 func (s *Slot) fillChunk(now Instant, m *Snapshot, t *transfer, fx *Effects) (sizeBytes int) {
+	if len(t.keysToName) > 0 {
+		return s.nameVersions(m, t)
+	}
 	limit := s.cfg.Limits.ChunkBytes
 	if t.nextChunk == 0 {
 		limit = min(limit, firstChunkBytes)
@@ -274,6 +279,7 @@ func (s *Slot) SnapshotReply(now Instant, from Boot, m *SnapshotReply, fx *Effec
 		return
 	}
 	t.unanswered, t.progressAt, t.complete = nil, now.Mono, t.sentLast
+	t.noteKept(m)
 	if !t.started {
 		t.started = true
 		s.resend(now, f, fx)

@@ -45,7 +45,7 @@ func AppendMessage(b []byte, m replica.Message, now time.Duration) []byte {
 	case *replica.Snapshot:
 		b = appendSnapshot(b, m, now)
 	case *replica.SnapshotReply:
-		b = appendChunkReply(b, chunkReply(*m))
+		b = appendSnapshotReply(b, m)
 	case *replica.Offer:
 		b = appendOffer(b, m, now)
 	case *replica.OfferReply:
@@ -134,8 +134,7 @@ func (r *reader) message(frameType uint64) replica.Message {
 	case TypeSnapshot:
 		return readSnapshot(r)
 	case TypeSnapshotReply:
-		m := replica.SnapshotReply(readChunkReply(r))
-		return &m
+		return readSnapshotReply(r)
 	case TypeOffer:
 		return readOffer(r)
 	case TypeOfferReply:

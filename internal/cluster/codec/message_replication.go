@@ -173,8 +173,11 @@ func appendSnapshot(b []byte, m *replica.Snapshot, now time.Duration) []byte {
 	b = append(b, bitIf(m.Last, chunkLast)|bitIf(m.Move, chunkMove))
 	b = appendParts(b, m.Parts, now)
 	b = appendRemembered(b, m.Requests)
-	if len(m.Earlier) > 0 {
+	if len(m.Earlier) > 0 || len(m.Named) > 0 {
 		b = appendEarlier(b, m.Earlier)
+	}
+	if len(m.Named) > 0 {
+		b = appendNamed(b, m.Named, now)
 	}
 	return b
 }
@@ -193,7 +196,30 @@ func readSnapshot(r *reader) *replica.Snapshot {
 	if r.more() {
 		m.Earlier = readEarlier(r)
 	}
+	if r.more() {
+		m.Named = readNamed(r)
+	}
 	return m
+}
+
+// namedSizeMin is the size of a name, an age and a slack.
+const namedSizeMin = 10
+
+func appendNamed(b []byte, named []replica.NamedVersion, now time.Duration) []byte {
+	b = appendCount(b, len(named))
+	for _, n := range named {
+		b = appendFixed64(b, n.Name)
+		b = appendAge(b, n.Accessed, now)
+		b = appendUint32(b, n.SlackMillis)
+	}
+	return b
+}
+
+func readNamed(r *reader) (named []replica.NamedVersion) {
+	for range r.count("named versions", itemsMax, namedSizeMin) {
+		named = append(named, replica.NamedVersion{Name: r.fixed64("name"), Accessed: r.age("age"), SlackMillis: r.uint32("slack")})
+	}
+	return named
 }
 
 // Limits of Snapshot.Earlier. An item has a request id and a time.
@@ -217,8 +243,35 @@ func readEarlier(r *reader) (requests []replica.EarlierRequest) {
 	return requests
 }
 
-// chunkReply has the fields of a SnapshotReply, with which an OfferReply also begins.
-type chunkReply replica.SnapshotReply
+// learnerKeeps stands for SnapshotReply.Keeps.
+const learnerKeeps = 1 << 0
+
+func appendSnapshotReply(b []byte, m *replica.SnapshotReply) []byte {
+	b = appendChunkReply(b, chunkReply{Slot: m.Slot, Transfer: m.Transfer, Chunk: m.Chunk, Refused: m.Refused})
+	if m.Keeps || m.Lacks != "" {
+		b = append(b, bitIf(m.Keeps, learnerKeeps))
+		b = appendText(b, m.Lacks)
+	}
+	return b
+}
+
+func readSnapshotReply(r *reader) *replica.SnapshotReply {
+	c := readChunkReply(r)
+	m := &replica.SnapshotReply{Slot: c.Slot, Transfer: c.Transfer, Chunk: c.Chunk, Refused: c.Refused}
+	if r.more() {
+		m.Keeps = r.byte("kept")&learnerKeeps != 0
+		m.Lacks = r.text("lacks")
+	}
+	return m
+}
+
+// chunkReply has the fields with which a SnapshotReply and an OfferReply begin.
+type chunkReply struct {
+	Slot     uint32
+	Transfer uint64
+	Chunk    uint32
+	Refused  bool
+}
 
 const chunkRefused = 1 << 0
 

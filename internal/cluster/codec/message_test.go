@@ -202,8 +202,15 @@ func TestDecodeSkipsTrailingFields(t *testing.T) {
 				f.Payload = append(f.Payload, 0, 0)
 			}
 		case *replica.Snapshot:
-			if m.Earlier == nil {
+			if m.Earlier == nil && m.Named == nil {
 				f.Payload = append(f.Payload, 0)
+			}
+			if m.Named == nil {
+				f.Payload = append(f.Payload, 0)
+			}
+		case *replica.SnapshotReply:
+			if !m.Keeps {
+				f.Payload = append(f.Payload, 0, 0)
 			}
 		case *replica.OfferReply:
 			if m.Epoch == 0 {
@@ -318,6 +325,8 @@ var endsEarlier = map[string][]int{
 	"Reply-heard-broker":  {4},
 	"Reply-heard":         {4},
 	"Snapshot-earlier":    {9},
+	"Snapshot-named":      {9, 10},
+	"SnapshotReply-lacks": {5},
 	"OfferReply-epoch":    {6},
 	"Roster-record":       {46},
 	"HeartbeatReply-lags": {14},

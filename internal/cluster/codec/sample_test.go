@@ -176,6 +176,11 @@ func slotSamples() []sample {
 			Earlier: []replica.EarlierRequest{{Request: sampleRequest, NotAfter: sampleWall + 10_000}},
 		}},
 		{"SnapshotReply", &replica.SnapshotReply{Slot: 700, Transfer: 77, Chunk: 3}},
+		{"Snapshot-named", &replica.Snapshot{
+			Slot: 700, Epoch: 12, Transfer: 77, Chunk: 1,
+			Named: []replica.NamedVersion{{Name: 0xf1f2f3f4f5f6f7f8, Accessed: sampleNow - time.Second, SlackMillis: 300}},
+		}},
+		{"SnapshotReply-lacks", &replica.SnapshotReply{Slot: 700, Transfer: 77, Chunk: 1, Keeps: true, Lacks: "\x00\x82"}},
 		{"Offer", &replica.Offer{Slot: 700, Transfer: 78, Lineage: sampleClaim.Lineage}},
 		{"Offer-chunk", &replica.Offer{
 			Slot: 700, Transfer: 78, Chunk: 1, Parts: parts, Items: []replica.Item{{Key: sampleKey, Version: 0xf1f2f3f4f5f6f7f8}},

@@ -40,16 +40,23 @@ func (t *Table) Release() {
 		if r.HasPending() {
 			return false
 		}
-		isPackable := r.versions != nil && model.IsLive(r.Newest) && !r.unsaved
-		if !isPackable {
-			return true
-		}
-		if ok := t.dequeue(r); ok {
-			t.pool.unpacked--
-			t.compactRecord(r)
+		if r.versions != nil && !r.unsaved {
+			t.PackNow(r)
 		}
 		return true
 	})
+}
+
+// PackNow packs a live session that was just unpacked and has nothing pending. It leaves any other to Compact.
+func (t *Table) PackNow(r *Record) {
+	isPackable := r.versions != nil && model.IsLive(r.Newest)
+	if !isPackable {
+		return
+	}
+	if ok := t.dequeue(r); ok {
+		t.pool.unpacked--
+		t.compactRecord(r)
+	}
 }
 
 // dequeue removes a record from Table.unpacked, and reports whether it was among the last ones there.

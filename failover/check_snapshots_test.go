@@ -1,0 +1,97 @@
+package failover_test
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A snapshot that names versions must give its learner what a whole one would (G1). These checks know nothing of names. They compare what
+// the learner holds with what the primary held when it sent the chunk.
+
+// sentSnapshot is what a primary held at the moments of one transfer.
+type sentSnapshot struct {
+	atFirst map[replica.Key]*replica.Session // atFirst has the versions when the first chunk was sent.
+	head    uint64                           // head is the end of the log at that moment.
+	// atChunk has the versions when a chunk with names, or the last chunk, was first sent.
+	atChunk map[uint32]map[replica.Key]*replica.Session
+}
+
+// noteChunk records what a primary holds when it first sends a chunk.
+func (w *world) noteChunk(n *simNode, m *replica.Snapshot) {
+	sent := w.check.snapshots[m.Transfer]
+	if sent == nil {
+		sent = &sentSnapshot{
+			atFirst: n.core.Versions(m.Slot), head: n.core.Position(m.Slot).Seq, atChunk: map[uint32]map[replica.Key]*replica.Session{},
+		}
+		w.check.snapshots[m.Transfer] = sent
+	}
+	isChecked := len(m.Named) > 0 || m.Last && m.Chunk > 0
+	if isChecked && sent.atChunk[m.Chunk] == nil {
+		sent.atChunk[m.Chunk] = n.core.Versions(m.Slot)
+	}
+}
+
+// checkChunk returns a function to call after a message was delivered. shift is what the way adds to the time of an access.
+func (w *world) checkChunk(c *parcel, shift time.Duration) (delivered func()) {
+	m, isChunk := c.m.(*replica.Snapshot)
+	if !isChunk || c.to.core.Role(m.Slot) != replica.Learner || c.to.core.Copies(m.Slot) {
+		return func() {}
+	}
+	sent := w.check.snapshots[m.Transfer]
+	if sent == nil || sent.atChunk[m.Chunk] == nil {
+		return func() {}
+	}
+	before := c.to.core.Versions(m.Slot)
+	return func() {
+		switch {
+		case c.to.core.Role(m.Slot) != replica.Learner:
+		case len(m.Named) > 0:
+			w.checkNamed(c.to, m.Slot, before, sent.atChunk[m.Chunk], shift)
+		case c.to.core.Copies(m.Slot) && c.to.core.Position(m.Slot).Seq >= sent.head:
+			w.checkComplete(c.to, m.Slot, sent.atFirst, sent.atChunk[m.Chunk])
+		}
+	}
+}
+
+// checkNamed fails if a chunk of names has given a learner anything but the versions that its primary held.
+func (w *world) checkNamed(learner *simNode, slot uint32, before, held map[replica.Key]*replica.Session, shift time.Duration) {
+	for key, got := range learner.core.EachVersion(slot) {
+		if before[key] != nil && isSameVersion(got, before[key]) {
+			continue
+		}
+		w.stats.named++
+		if held[key] == nil {
+			w.fail("%s takes %s from its kept copy, which its primary did not hold", learner.name, key.ID)
+		}
+		part := *held[key]
+		part.Accessed += shift
+		if want := model.Bare(replica.Merge(before[key], &part)); !isSameVersion(got, want) {
+			w.fail("%s takes %s from its kept copy, and differs from a whole snapshot\n%+v, want\n%+v", learner.name, key.ID, got, want)
+		}
+	}
+}
+
+// checkComplete fails if a learner's snapshot lacks a session that has lived on its primary from the first chunk to the last.
+func (w *world) checkComplete(learner *simNode, slot uint32, atFirst, atLast map[replica.Key]*replica.Session) {
+	for key, v := range atLast {
+		hasLived := model.IsLive(v) && model.IsLive(atFirst[key]) && atFirst[key].Born == v.Born
+		got := learner.core.Newest(slot, key)
+		isPartial := model.IsLive(got) && got.Born.IsZero() && !v.Born.IsZero()
+		if hasLived && (got == nil || isPartial) {
+			w.fail("the snapshot of %s lacks %s", learner.name, key.ID)
+		}
+	}
+}
+
+// isSameVersion compares all fields of two versions. A tombstone keeps no access, and a cold attribute no value.
+func isSameVersion(a, b *replica.Session) bool {
+	hasSameValue := func(x, y *replica.Attr) bool {
+		return x.Deleted == y.Deleted && (x.IsCold() || y.IsCold() || bytes.Equal(x.Value, y.Value))
+	}
+	hasSameAccess := model.Ended(a) || a.Accessed == b.Accessed
+	return model.SameVersion(a, b) && a.Born == b.Born && a.Span == b.Span && hasSameAccess && slices.EqualFunc(a.Attrs, b.Attrs, hasSameValue)
+}
