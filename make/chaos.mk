@@ -1,6 +1,6 @@
 # Faults in real nodes, and mutants.
 
-.PHONY: chaos-ci chaos-network chaos-host chaos-ill chaos-outages chaos-zones chaos-guard chaos-restarts blackouts chaos-mutants
+.PHONY: chaos-ci chaos-network chaos-host chaos-ill chaos-outages chaos-pauses chaos-zones chaos-guard chaos-restarts blackouts chaos-mutants
 
 # $(call scheduled,NAME,DIRECTORY,FLAGS) runs the schedule chaos/NAME.txt, and fails also if this machine could not inject one of its faults.
 define scheduled
@@ -24,6 +24,10 @@ chaos-ill: build ## a slow node and a flapping node: after ten seconds no reques
 chaos-outages: build ## three outages of the whole network, under each partition policy; a minute and a half
 	$(call scheduled,outages,bin/chaos-outages/available,-nodes 3 -duration 35s -rate 50)
 	$(call scheduled,outages,bin/chaos-outages/guard,-nodes 3 -duration 35s -rate 50 -split guard)
+
+chaos-pauses: build ## short pauses, each followed by the kill of another node, without and with disks; a minute and a half
+	$(call scheduled,short-pauses,bin/chaos-pauses/memory,-nodes 3 -duration 32s)
+	$(call scheduled,short-pauses,bin/chaos-pauses/disks,-nodes 3 -duration 32s -disks)
 
 chaos-zones: build ## lose whole zones and cut one off, with a delay between them: two zones under available, three under guard; two minutes
 	$(call scheduled,zones,bin/chaos-zones/available,-nodes 4 -zones 2 -duration 35s)
