@@ -25,28 +25,31 @@ type Scenario struct {
 	serve        func(Options) []string                                // further flags of every node; optional
 	prepare      func(c *localcluster.Cluster) (end func(), err error) // before the nodes start; optional
 	run          func(ctx context.Context, s *stage) error
+	// runClusters takes the place of the fields above in a scenario that runs several clusters in turn.
+	runClusters func(ctx context.Context, opt Options, res *Result) error
 }
 
 // Scenarios returns all scenarios, in the order of the report.
 func Scenarios() []Scenario {
 	return []Scenario{
-		death(), restore(), erode(), join(), handoff(), pause(), rolling(), slow(), overload(), idle(), disks(), waits(), blackout(), cold(), events(),
-		users(), network(), zones(),
+		death(), restore(), erode(), join(), handoff(), pause(), comeback(), rolling(), slow(), overload(), idle(), disks(), waits(), blackout(),
+		cold(), events(), users(), network(), zones(),
 	}
 }
 
 // Options say how to run scenarios. The zero value is valid.
 type Options struct {
 	Binary   string                           // the sessnode program to measure; default: the running executable
-	From     string                           // for the rolling scenario: the program that the nodes run at first; default Binary
+	From     string                           // for the rolling scenario: the program that the nodes run at first, default Binary; for return: the one to compare with
 	Serve    []string                         // further flags of every node
-	Sessions int                              // Sessions defaults to 500,000 in the scenario cold, and to 1,000,000 in blackout and events.
+	Sessions int                              // Sessions defaults to 300,000 in the scenario return, to 500,000 in cold, and to 1,000,000 in blackout and events.
 	Cell     time.Duration                    // for the network scenario: the time per row, default 8 s; for events and users: per turn, default 4 s and 2 s
 	Rate     int                              // for the network scenario: commits per second and client; default 250
 	Within   time.Duration                    // for the events scenario: the time in which Sessions expire; default 1 min
 	Quick    bool                             // Quick shortens the death, disks, events and users scenarios.
 	Dir      string                           // keeps logs and state; default: a temporary directory
 	Say      func(format string, args ...any) // reports progress, one line for each call
+	Only     string                           // Only is a regular expression that chooses cases of the scenario return by their names. The default is all.
 }
 
 // Run runs a scenario on a new cluster and returns its figures. All processes have ended when it returns. A missed
@@ -55,9 +58,23 @@ func Run(ctx context.Context, sc Scenario, opt Options) (res Result, err error) 
 	if opt.Say == nil {
 		opt.Say = func(string, ...any) {}
 	}
+	res = Result{Scenario: sc.Name, Began: time.Now(), Machine: machine()}
+	used := readCPUTimes()
+	if sc.runClusters != nil {
+		err = sc.runClusters(ctx, opt, &res)
+	} else {
+		err = runCluster(ctx, sc, opt, &res)
+	}
+	res.Seconds = seconds(time.Since(res.Began))
+	res.Busy = readCPUTimes().since(used, time.Since(res.Began))
+	return res, err
+}
+
+// runCluster starts the scenario's cluster, plays the scenario on it, and ends it.
+func runCluster(ctx context.Context, sc Scenario, opt Options, res *Result) (err error) {
 	dir, remove, err := opt.makeDir(sc)
 	if err != nil {
-		return res, err
+		return err
 	}
 	defer func() { err = errors.Join(err, remove()) }()
 	if sc.serve != nil {
@@ -70,39 +87,34 @@ func Run(ctx context.Context, sc Scenario, opt Options) (res Result, err error) 
 	var where site
 	if sc.inLab {
 		if err := where.openLab(&conf); err != nil {
-			return res, err
+			return err
 		}
 		defer func() { err = errors.Join(err, where.lab.Close()) }()
 	}
 	c, err := localcluster.New(conf)
 	if err != nil {
-		return res, err
+		return err
 	}
 	if sc.prepare != nil {
 		end, err := sc.prepare(c)
 		if err != nil {
-			return res, err
+			return err
 		}
 		defer end()
 	}
 	defer c.End()
-	res = Result{Scenario: sc.Name, Began: time.Now(), Machine: machine()}
-	used := readCPUTimes()
 	opt.Say("%s: starting %d nodes", sc.Name, sc.nodes)
 	control, err := where.clientConfig("control")
 	if err == nil {
 		err = c.Start(ctx, control)
 	}
 	if err == nil {
-		err = (&stage{Cluster: c, Options: opt, site: where, result: &res}).play(ctx, sc)
+		err = (&stage{Cluster: c, Options: opt, site: where, result: res}).play(ctx, sc)
 	}
 	if err != nil && ctx.Err() == nil {
 		opt.Say("%s", c.Nodes.LogTails())
 	}
-	c.End()
-	res.Seconds = seconds(time.Since(res.Began))
-	res.Busy = readCPUTimes().since(used, time.Since(res.Began))
-	return res, err
+	return err
 }
 
 // makeDir creates the directory of one run. It must be new: state files of an earlier run name other ports. remove

@@ -57,7 +57,7 @@ EXAMPLE
 		command.Subcommands = append(command.Subcommands, scenarioCommand(std, s.Name, s.Title, s.Text, s))
 	}
 	command.Subcommands = append(command.Subcommands,
-		scenarioCommand(std, "all", "all of the above, about half an hour", "All scenarios, one after another.", all...), reportCommand(std))
+		scenarioCommand(std, "all", "all of the above, about forty minutes", "All scenarios, one after another.", all...), reportCommand(std))
 	return command
 }
 
@@ -67,6 +67,11 @@ func scenarioCommand(std *display.Streams, name, title, text string, scenarios .
 	b.define(flags)
 	if name == "rolling" {
 		flags.StringVar(&b.From, "from", "", "`FILE` with an earlier sessnode binary; its nodes are replaced by nodes of -binary (default -binary)")
+	}
+	if name == "return" {
+		flags.StringVar(&b.From, "from", "", "`FILE` with an earlier sessnode binary to compare with")
+		flags.IntVar(&b.Sessions, "sessions", 0, "`number` of sessions (default 300000)")
+		flags.StringVar(&b.Only, "only", "", "`REGEXP` that chooses the cases, such as 'pause 1 s in memory' or 'with disks' (default all)")
 	}
 	if name == "cold" {
 		flags.IntVar(&b.Sessions, "sessions", 0, "`number` of sessions (default 500000)")
@@ -94,6 +99,9 @@ func scenarioCommand(std *display.Streams, name, title, text string, scenarios .
 		Exec: cli.WithoutArguments(func(ctx context.Context) error {
 			if name == "events" && (b.Sessions < 0 || b.Within < 0 || b.Cell < 0) {
 				return exit.Usagef("-sessions, -within and -turn must not be negative")
+			}
+			if name == "return" && b.Sessions < 0 {
+				return exit.Usagef("-sessions must not be negative")
 			}
 			if name == "users" && b.Cell < 0 {
 				return exit.Usagef("-turn must not be negative")
