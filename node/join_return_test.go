@@ -40,8 +40,8 @@ func TestReturningNodesFindTheirCluster(t *testing.T) {
 const (
 	// searchesTime covers a node's own search, and the next call of a member.
 	searchesTime = 8 * time.Second
-	// nameTime is how long gossip may take to release the name of a node that returns at another address.
-	nameTime = 16 * time.Second
+	// gossipTime is how long gossip may take to declare a member dead. Only then do the others call at its address, and release its name.
+	gossipTime = 16 * time.Second
 	// callTime is the longest time between two calls of a member at one address.
 	callTime = 5 * time.Second
 	// dnsTime is the promised end of the wait for DNS.
@@ -76,6 +76,7 @@ type comeback struct {
 	shape      string
 	all        []*fate
 	returning  []*fate // returning is in the order of the restarts.
+	isNoticed  bool    // isNoticed means that downFor begins only when the survivors have declared the others dead.
 	downFor    time.Duration
 	gap        time.Duration // gap is the time between two restarts.
 	dnsRecover bool          // dnsRecover means that all resolvers are right from callTime after the last restart.
@@ -106,7 +107,8 @@ func drawComeback(f *fleet, random *rand.Rand) *comeback {
 	for _, m := range c.all {
 		m.dnsState = pick(random, dnsRight, dnsRight, dnsRight, dnsNegative, dnsStale, dnsOnlySelf)
 	}
-	c.downFor = pick[time.Duration](random, 0, 1, 8)*time.Second + time.Duration(random.IntN(2000))*time.Millisecond
+	c.isNoticed = pick(random, true, true, false)
+	c.downFor = time.Duration(random.IntN(3000)) * time.Millisecond
 	c.gap = pick[time.Duration](random, 0, 1, 7, 7) * time.Second
 	c.dnsRecover = pick(random, true, false)
 	return c
@@ -140,8 +142,8 @@ func (m *fate) drawCrash(random *rand.Rand) {
 }
 
 func (c *comeback) String() string {
-	lines := []string{fmt.Sprintf("%s, -expect %d, %s, down for %v, restarts %v apart from %s on, DNS recovers: %t",
-		c.shape, c.all[0].expect, c.split, c.downFor, c.gap, c.returning[0].name, c.dnsRecover)}
+	lines := []string{fmt.Sprintf("%s, -expect %d, %s, noticed: %t, down for %v, restarts %v apart from %s on, DNS recovers: %t",
+		c.shape, c.all[0].expect, c.split, c.isNoticed, c.downFor, c.gap, c.returning[0].name, c.dnsRecover)}
 	for _, m := range c.all {
 		line := fmt.Sprintf("%s: DNS %s", m.name, m.dnsState)
 		if m.returns {
@@ -172,6 +174,16 @@ func (c *comeback) play() {
 	}
 	for _, m := range c.all {
 		m.resolve(c.records(m, m.dnsState)...)
+	}
+	if c.isNoticed {
+		c.await(gossipTime, c.survivors(), func(survivors []*machine) error {
+			for _, m := range survivors {
+				if got := m.run.Status().Members; len(got) > len(survivors) {
+					return fmt.Errorf("%s still has the members %+v", m.name, got)
+				}
+			}
+			return nil
+		})
 	}
 	time.Sleep(c.downFor)
 	for i, m := range c.returning {
@@ -207,6 +219,7 @@ func (c *comeback) judge() string {
 	if c.mayFoundSecond() && c.hasSecond() {
 		return c.judgeSecond()
 	}
+	c.await(time.Minute, members, c.lacksService)
 	c.await(time.Minute, members, lacksCopies)
 	c.verify(members, c.sessions)
 	if len(members) > 1 {
@@ -235,7 +248,7 @@ func (c *comeback) judgeLost(m *fate) {
 
 // judgeSecond checks that the first cluster keeps its sessions, and warns of the second if it calls there.
 func (c *comeback) judgeSecond() string {
-	survivors := c.having(func(m *fate) bool { return !m.returns })
+	survivors := c.survivors()
 	lacksWarningOrMerge := func([]*machine) error {
 		if !c.hasSecond() {
 			return nil
@@ -251,12 +264,13 @@ func (c *comeback) judgeSecond() string {
 		c.verify(survivors, c.sessions)
 		return "one cluster, after a merge"
 	}
-	c.await(time.Minute, survivors, c.lacksService) // The survivors may be a minority.
+	c.await(time.Minute, survivors, c.lacksService)
 	c.verify(survivors, c.sessions)
 	return "excused: a second cluster"
 }
 
-// lacksService returns an error unless the first of the nodes answers for all sessions, whether or not it finds them.
+// lacksService returns an error unless the first of the nodes answers for all sessions, whether or not it finds them. The nodes may be
+// a minority, which takes slots over only after a request.
 func (c *comeback) lacksService(machines []*machine) error {
 	for _, id := range c.sessions {
 		_, err := machines[0].run.Load(c.t.Context(), &replica.Load{Key: keyOf(id)})
@@ -270,9 +284,10 @@ func (c *comeback) lacksService(machines []*machine) error {
 func (c *comeback) hasSecond() bool { return slices.ContainsFunc(c.returning, c.isInSecond) }
 
 func (c *comeback) isInSecond(m *fate) bool {
-	survivor := c.having(func(m *fate) bool { return !m.returns })[0]
-	return m.run.Cluster() != 0 && m.run.Cluster() != survivor.run.Cluster()
+	return m.run.Cluster() != 0 && m.run.Cluster() != c.survivors()[0].run.Cluster()
 }
+
+func (c *comeback) survivors() []*machine { return c.having(func(m *fate) bool { return !m.returns }) }
 
 func (c *comeback) having(has func(*fate) bool) (all []*machine) {
 	for _, m := range c.all {
@@ -360,7 +375,8 @@ func (c *comeback) canReturn(m *fate) bool {
 // mayFoundSecond reports whether nodes without state can have their quorum before a survivor has called one of them.
 func (c *comeback) mayFoundSecond() bool {
 	for _, m := range c.returning {
-		isOnlySeed := c.listsOnlyItself(m, m.dnsState) || c.listsOnlyItself(m, c.lastDNS(m)) && !c.isCalled(m, c.firstDNS)
+		isCalledInTime := c.isNoticed && c.isCalled(m, c.firstDNS)
+		isOnlySeed := c.listsOnlyItself(m, m.dnsState) || c.listsOnlyItself(m, c.lastDNS(m)) && !isCalledInTime
 		if m.losesState && m.expect == 0 && isOnlySeed {
 			return true
 		}
@@ -370,7 +386,7 @@ func (c *comeback) mayFoundSecond() bool {
 	}
 	first, second := c.returning[0], c.returning[1]
 	isAdrift := func(m *fate) bool { return m.losesState && !c.hasLead(m, c.firstDNS) }
-	isCalledInTime := c.gap > callTime && c.isCalled(first, c.firstDNS)
+	isCalledInTime := c.isNoticed && c.gap > callTime && c.isCalled(first, c.firstDNS)
 	canMeet := c.canMeet(first, second, c.firstDNS) || c.canMeet(first, second, c.lastDNS)
 	return isAdrift(first) && isAdrift(second) && canMeet && !isCalledInTime && first.expect <= 2
 }
@@ -388,8 +404,9 @@ func (c *comeback) timeLimit() time.Duration {
 			return dnsTime
 		}
 	}
-	if slices.ContainsFunc(c.returning, func(m *fate) bool { return m.isMoved && !m.isRenamed }) {
-		return nameTime + searchesTime
+	needsGossip := func(m *fate) bool { return m.isMoved && !m.isRenamed || !c.hasLead(m, c.firstDNS) }
+	if !c.isNoticed && slices.ContainsFunc(c.returning, needsGossip) {
+		return gossipTime + searchesTime
 	}
 	return searchesTime
 }
