@@ -294,7 +294,7 @@ func TestSavedStateLeadsToTheNewID(t *testing.T) {
 				sessions := f.bootstrap(all[:2])
 				all[2].join = join
 				f.start(all[2])
-				f.await(3*time.Second, all, lacksOneID)
+				f.await(time.Second, all, lacksOneID)
 				f.await(20*time.Second, all, lacksCopies)
 				f.verify(all, sessions)
 			})

@@ -122,12 +122,15 @@ func (g *Gate) Exchange(self Self, peers []Peer) (follow uint64) {
 // patience returns the age from which the node takes an id from a member list, and whether its first search must have ended too.
 func (g *Gate) patience(self Self, isCaller bool, peers []Peer) (until time.Duration, awaitsSearch bool) {
 	needsCaller := isCaller && g.list.NamesOthers
+	missesMembers := countRemembered(peers) < self.Remembered
 	switch {
 	case needsCaller && g.list.HasDNS:
 		return DNSWait, true
 	case self.Saved == 0:
 		return 0, needsCaller
-	case g.hasNewList() && countRemembered(peers) < self.Remembered:
+	case self.Remembered > 0 && !missesMembers: // Its saved cluster has nobody left who could answer.
+		return 0, needsCaller
+	case g.hasNewList() && missesMembers:
 		return mergeWait, true
 	}
 	return 0, true

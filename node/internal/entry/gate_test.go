@@ -93,6 +93,9 @@ func TestExchange(t *testing.T) {
 		"saved, finds members where they were":       {list: byName, hasState: true, peer: n1(remembered), want: admits},
 		"saved, finds only one member where it was":  {list: byName, hasState: true, peer: n1(remembered), fellow: n1(asN2, moved), want: waits},
 		"saved, called by a namesake after the wait": {list: byName, hasState: true, age: 45 * second, peer: n1(moved), want: admits},
+		"saved, finds all its members in its first search": {
+			list: byName, hasState: true, isSearching: true, peer: n1(remembered), fellow: n1(asN2, remembered), want: admits,
+		},
 		"saved, called after it has met its own": {
 			list: leadsToN1, hasState: true, age: time.Hour, earlierLead: own, peer: n1(asN2, moved), want: refuses,
 		},
