@@ -115,7 +115,7 @@ func (c *Core) receiveHandOff(now replica.Instant, from replica.Boot, m *replica
 		return
 	}
 	mayBeTakenBack := s.agreement.promise.candidate == from // The offer may be older than that promise, and the new claim still on its way.
-	if s.agreement.promise.holds(now) || mayBeTakenBack {
+	if c.mayYetClaim(now, s.agreement.promise) || mayBeTakenBack {
 		return
 	}
 	next := s.claim

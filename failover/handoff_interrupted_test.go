@@ -229,12 +229,17 @@ func TestLateHandOffIsRefusedAfterAPromise(t *testing.T) {
 	r.await("the primary takes the slot back", 2*time.Second, func() bool { return r.primary.core.Epoch(r.slot) > before })
 	r.kept = r.kept[:1]
 	late := r.kept
+	oldDigest := backup.core.Claim(r.slot).Fingerprint() // A heartbeat from before the new claim would not give it away.
 	r.fate = func(_, _ *simNode, m replica.Message) fate {
-		switch m.(type) {
-		case *replica.Heartbeat, *replica.HeartbeatReply:
-			return pass
+		switch m := m.(type) {
+		case *replica.Heartbeat:
+			m.Digest = oldDigest
+		case *replica.HeartbeatReply:
+			m.Digest = oldDigest
+		default:
+			return drop
 		}
-		return drop
+		return pass
 	}
 	r.run(900 * time.Millisecond)
 	r.kept = late
@@ -242,5 +247,32 @@ func TestLateHandOffIsRefusedAfterAPromise(t *testing.T) {
 	r.run(time.Millisecond)
 	if backup.core.Role(r.slot) == replica.Primary {
 		t.Errorf("the backup has taken a slot that its primary has taken back:\n%s", r.describe(r.slot))
+	}
+}
+
+// A pauses, and B takes over with the promise of C. B's claim is held up beyond that promise. A resumes, and offers the slot to C.
+func TestHandOffIsRefusedWhileACandidatesClaimMayBeOnItsWay(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 2})
+	successor, other := r.backups[0], r.backups[1]
+	offer := &replica.HandOff{Slot: r.slot, Epoch: other.core.Epoch(r.slot), Head: other.core.Position(r.slot).Seq}
+	r.fate = func(_, _ *simNode, m replica.Message) fate {
+		switch m.(type) {
+		case *replica.Heartbeat, *replica.HeartbeatReply:
+			return pass
+		case *replica.Ask, *replica.Answer:
+			if successor.core.Role(r.slot) == replica.Backup {
+				return pass
+			}
+		}
+		return drop
+	}
+	r.pause(r.primary.name, 800*time.Millisecond, false)
+	r.await("the first backup takes over", 700*time.Millisecond, func() bool { return r.serves(successor, r.slot) })
+	r.run(time.Second)
+	r.step(other, func(now replica.Instant, fx *replica.Effects) {
+		other.core.Receive(now, r.primary.self.Boot, offer, fx)
+	})
+	if other.core.Role(r.slot) == replica.Primary {
+		t.Errorf("the second backup has taken a slot that it has promised to the first:\n%s", r.describe(r.slot))
 	}
 }
