@@ -81,7 +81,7 @@ direct-test: build redis-packages ## the settings of docs/operations/direct-conn
 	.ci/debian-packages haproxy:haproxy openssl:openssl
 	$(GO) test ./integration/failover -count 1 -timeout 10m -v -run '^TestDirectConnections$$' -sessnode $(CURDIR)/bin/sessnode -direct
 
-outages-test: build java-tools java bin/tomcat/$(TOMCAT_11) ## Express, PHP-FPM, Django, Rails and Tomcat while two of five nodes are silent: the other visitors must be served; installs them (root), needs an idle machine; three minutes
+outages-test: build java-tools java bin/tomcat/$(TOMCAT_11) ## Express, PHP-FPM, Django, Rails and Tomcat while two of five nodes are silent: the other visitors must be served; installs them (root), needs an idle machine; four minutes
 	.ci/debian-packages $(DEBIAN_REDIS) php-fpm nginx-light:nginx
 	$(MAKE) examples/redis/express/node_modules
 	$(GO) test ./integration/outages -count 1 -timeout 15m -v -sessnode $(CURDIR)/bin/sessnode \

@@ -25,7 +25,7 @@ const (
 	tomcatApp = "ROOT"
 )
 
-// cluster has five nodes with the default timers, and a proxy.
+// cluster has five nodes with the default timeouts, and a proxy.
 type cluster struct {
 	*localcluster.Cluster
 	silent     child.Group // silent has the nodes that the test stops.
@@ -33,13 +33,13 @@ type cluster struct {
 	nodeRedis  string      // nodeRedis is where a node does that never falls silent.
 }
 
-func startCluster(t *testing.T, hasDisks bool) *cluster {
+// startCluster starts the nodes with the disks and flags of conf.
+func startCluster(t *testing.T, conf localcluster.Config) *cluster {
 	t.Helper()
 	c := &cluster{proxyRedis: testsite.FreeAddr(t), nodeRedis: testsite.FreeAddr(t)}
-	c.Cluster = testcluster.NewProcesses(t, localcluster.Config{
-		Names: localcluster.Names(nodeCount), Binary: *sessnode, Discs: hasDisks,
-		Flags: []string{"-redis-sessions", libraries, "-settle", "1s"}, // The slots soon return to nodes that were silent.
-	})
+	conf.Names, conf.Binary = localcluster.Names(nodeCount), *sessnode
+	conf.Flags = append(conf.Flags, "-redis-sessions", libraries, "-settle", "1s") // The slots soon return to nodes that were silent.
+	c.Cluster = testcluster.NewProcesses(t, conf)
 	c.silent = c.Nodes[:silentCount]
 	last := c.Nodes[nodeCount-1]
 	last.Args = append(last.Args, "-redis", c.nodeRedis)

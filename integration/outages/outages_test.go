@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/child/localcluster"
 )
 
 var (
@@ -37,17 +39,22 @@ func TestOutages(t *testing.T) {
 		t.Skip("make outages-test installs what this test needs, and runs it")
 	}
 	for _, tt := range []struct {
-		name     string
-		hasDisks bool
-		outage   time.Duration
+		name   string
+		nodes  localcluster.Config
+		stalls []time.Duration
+		outage time.Duration
 	}{
-		{name: "memory", outage: 20 * time.Second},                // After 30 s, the slots would open empty.
-		{name: "disks", hasDisks: true, outage: 40 * time.Second}, // After 30 s, the slots go on waiting for the disks.
+		// After 30 s, the slots would open empty.
+		{name: "memory", stalls: stalls, outage: 20 * time.Second},
+		// After 30 s, the slots go on waiting for the disks.
+		{name: "disks", nodes: localcluster.Config{Discs: true}, stalls: stalls, outage: 40 * time.Second},
+		// Guard bridges no stall, because its nodes refuse the requests within a second.
+		{name: "guard", nodes: localcluster.Config{Flags: []string{"-split", "guard"}}, outage: 20 * time.Second},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c := startCluster(t, tt.hasDisks)
+			c := startCluster(t, tt.nodes)
 			sites := startSites(t, c)
-			for _, stall := range stalls {
+			for _, stall := range tt.stalls {
 				t.Run("stall of "+stall.String(), func(t *testing.T) {
 					eachSite(t, sites, c.silence(t, sites, stall, afterStall), func(t *testing.T, all clicks) { judgeStall(t, all, stall) })
 				})
