@@ -49,7 +49,7 @@ const metaOrdered = 1 << 5
 // metaAtCapacity is the flag of a member that cannot take a share of another member's slots.
 const metaAtCapacity = 1 << 6
 
-// metaCalled is the flag of a node that turns a cluster away for now. The nodes that have met it bootstrap no cluster meanwhile.
+// metaCalled is the flag of a node that has met a cluster which it may enter later. The nodes that have met it bootstrap no other.
 const metaCalled = 1 << 7
 
 var errMeta = errors.New("gossip: member speaks another version; upgrade the older of the two")

@@ -97,11 +97,16 @@ func (n *Node) chooseCluster(own, theirs []meta) {
 	}
 }
 
-// admitList records that all members of a search's exchange have passed the checks.
-func (n *Node) admitList(theirs []meta) {
+// endExchange records the result of the checks on the members in a search's exchange.
+func (n *Node) endExchange(theirs []meta, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.members.gate.AdmitList(n.entryPeers(theirs))
+	switch {
+	case err == nil:
+		n.members.gate.AdmitList(n.entryPeers(theirs))
+	case errors.Is(err, ErrNameTaken):
+		n.members.gate.NameTaken(n.entrySelf(), n.entryPeers(theirs))
+	}
 }
 
 // checkHearsay returns an error if a peer has no cluster id, and is known only from gossip.
@@ -130,7 +135,7 @@ func (n *Node) checkCluster(peer meta) error {
 	return err
 }
 
-// isCalled reports whether this node turns a cluster away for now. Node.mu is held.
+// isCalled reports whether this node has met a cluster that it may enter later. It then takes no part in a bootstrap. Node.mu is held.
 func (n *Node) isCalled() bool {
 	if n.core.Cluster() != 0 {
 		return false // This saves a look at the clock in every tick.
@@ -139,7 +144,7 @@ func (n *Node) isCalled() bool {
 	return isWaiting
 }
 
-// calledMember returns the name of another live member that turns a cluster away for now, or "". If the others bootstrapped a cluster, that
+// calledMember returns the name of another live member of which isCalled is true, or "". If the others bootstrapped a cluster, that
 // member would be in it too.
 func (n *Node) calledMember() string {
 	for _, m := range n.gossip.alive() {

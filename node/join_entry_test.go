@@ -280,6 +280,25 @@ func TestNobodyBootstrapsWithANodeThatIsCalled(t *testing.T) {
 	})
 }
 
+// n2 returns at a new address while n1 still lists it at the old one. Meanwhile it meets a new node, with which it would have its quorum.
+func TestNodeWhoseNameIsStillTakenBootstrapsNothing(t *testing.T) {
+	testenv.Slow(t)
+	for range 12 { // It is left to chance which of the two campaigns first.
+		runFleet(t, func(f *fleet) {
+			all := f.machines(addresses(1, 3), 2, 1, 2, 3)
+			all[0].join, all[2].join = addresses(1, 2), addresses(8, 9)
+			sessions := f.bootstrap(all[:2])
+			f.wipe(all[1])
+			f.start(all[2])
+			time.Sleep(2100 * time.Millisecond) // The first search of n3 has ended.
+			all[1].host = 4
+			f.start(all[1])
+			f.await(gossipTime+searchesTime, all, lacksCopies)
+			f.verify(all, sessions)
+		})
+	}
+}
+
 // The other members have bootstrapped the cluster again without their state. A node that still has its own finds them where it remembers
 // them, so it need not wait for its -join.
 func TestSavedStateLeadsToTheNewID(t *testing.T) {

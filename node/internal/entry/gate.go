@@ -42,11 +42,14 @@ type Gate struct {
 	joining  uint64          // joining is the cluster of the first member that it has admitted, so that it cannot bridge two.
 }
 
-// Wait describes a cluster that the node turns away for now.
+// Wait describes a cluster that the node may enter later.
 type Wait struct {
-	Cluster  uint64
-	Member   string        // Member is the name of one of its nodes.
-	Until    time.Duration // Until is the Self.Age at which the wait ends, provided that the first search has ended too.
+	Cluster uint64
+	Member  string        // Member is the name of one of its nodes.
+	Until   time.Duration // Until is the Self.Age at which the wait ends, provided that the first search has ended too.
+	// IsNameTaken means that the node has accepted the cluster, but that still lists a member with its name at another address.
+	IsNameTaken bool
+
 	isCaller bool          // isCaller means that neither the node's list nor its saved state has led there.
 	seenAt   time.Duration // seenAt is the Self.Age of the last exchange.
 }
@@ -107,7 +110,9 @@ func (g *Gate) Exchange(self Self, peers []Peer) (follow uint64) {
 		case !isCandidate, isCaller && g.hasLead:
 		case self.Age >= until && (g.hasSearched || !awaitsSearch):
 			put(g.accepted, id, true)
-			delete(g.waits, id)
+			if !g.waits[id].IsNameTaken {
+				delete(g.waits, id)
+			}
 			if self.Saved != 0 {
 				follow = cmp.Or(follow, p.Cluster)
 			}
@@ -178,6 +183,16 @@ func (g *Gate) AdmitList(peers []Peer) {
 	}
 }
 
+// NameTaken records that an exchange has failed, because its list has a member with the node's name. That is usually its own previous run,
+// which gossip has yet to declare dead.
+func (g *Gate) NameTaken(self Self, peers []Peer) {
+	for _, p := range peers {
+		if p.Fits && g.accepted[p.Cluster] {
+			put(g.waits, p.Cluster, Wait{Cluster: p.Cluster, Member: p.Name, IsNameTaken: true, seenAt: self.Age})
+		}
+	}
+}
+
 // EndSearch records the end of a search. If the node is still alone, it is no longer bound to the cluster of a peer that it has admitted.
 func (g *Gate) EndSearch(isAlone bool) {
 	g.hasSearched = true
@@ -189,7 +204,7 @@ func (g *Gate) EndSearch(isAlone bool) {
 // HasSearched reports whether a search has ended.
 func (g *Gate) HasSearched() bool { return g.hasSearched }
 
-// Waiting returns a cluster that the node turns away for now. Meanwhile, neither it nor the nodes that it has met may bootstrap a cluster.
+// Waiting returns a cluster that the node may enter later. Meanwhile, neither it nor the nodes that it has met may bootstrap a cluster.
 func (g *Gate) Waiting(self Self) (w Wait, ok bool) {
 	for _, other := range g.waits {
 		if g.isWaiting(self, other) && other.Cluster > w.Cluster { // The order makes the result repeatable.
