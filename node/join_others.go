@@ -54,25 +54,28 @@ func (n *Node) otherClusterWarnings() []warning.Warning {
 	return []warning.Warning{warning.OtherCluster.With(strings.Join(places, ", "))}
 }
 
-// noteClusterOf handles a live member that is announced with a cluster id that this node does not have. This node refuses the announcement,
-// and the member answers probes, so memberlist would keep it as it was for good. Node.mu is held.
-//
-//   - If this node has no id, it fetches the member's list at once, and so follows it.
-//   - If the member had no cluster before, it has entered another one, and is dropped.
-//   - Otherwise clusters are merging. Say that A, B and C have each bootstrapped one. A takes the id of B, while B takes that of C. A marks B,
-//     and so searches for it again, which repeats the merge.
-func (n *Node) noteClusterOf(peer meta) {
-	own := n.ownCluster()
-	if peer.cluster == 0 || peer.cluster == own {
-		return
-	}
-	isDropped := own != 0 && n.gossip.dropIfUndecided(peer)
-	if isDropped || !n.isLive(peer) || n.members.strayed[peer.addr] {
-		return
-	}
-	n.members.strayed[peer.addr] = true
-	if own == 0 {
+// noteRefusal handles a peer whose announcement or Hello this node has refused. Node.mu is held.
+func (n *Node) noteRefusal(peer meta) {
+	n.noteClusterOf(peer)
+	mustFetch := n.members.gate.Hear(n.entrySelf(), n.entryPeer(peer))
+	if mustFetch && !n.members.strayed[peer.addr] {
+		n.members.strayed[peer.addr] = true
 		background.Signal(n.searchDue)
+	}
+}
+
+// noteClusterOf handles a live member that has another cluster id by now. This node refuses its announcement, and the member answers probes,
+// so memberlist would keep it as it was for good. Node.mu is held.
+//
+// A member that had no cluster before has entered another one, and is dropped. Otherwise clusters are merging. Say that A, B and C have each
+// bootstrapped one. A takes the id of B, while B takes that of C. A marks B, and so searches for it again, which repeats the merge.
+func (n *Node) noteClusterOf(peer meta) {
+	if !n.hasOtherID(peer) {
+		return
+	}
+	isDropped := n.gossip.dropIfUndecided(peer)
+	if !isDropped && n.isLive(peer) {
+		n.members.strayed[peer.addr] = true
 	}
 }
 

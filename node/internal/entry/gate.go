@@ -183,6 +183,16 @@ func (g *Gate) AdmitList(peers []Peer) {
 	}
 }
 
+// Hear records that a refused peer has announced its cluster outside an exchange, and reports whether this new node must fetch the peer's
+// member list to follow it. Say that A has met B and C, and then bootstraps a cluster alone. B and C must not bootstrap another meanwhile.
+func (g *Gate) Hear(self Self, p Peer) (mustFetch bool) {
+	mustFetch = g.Own(self) == 0 && g.met[p.Boot] && p.Fits && p.Cluster != 0 && !g.accepted[p.Cluster]
+	if mustFetch {
+		put(g.waits, p.Cluster, Wait{Cluster: p.Cluster, Member: p.Name, seenAt: self.Age})
+	}
+	return mustFetch
+}
+
 // NameTaken records that an exchange has failed, because its list has a member with the node's name. That is usually its own previous run,
 // which gossip has yet to declare dead.
 func (g *Gate) NameTaken(self Self, peers []Peer) {

@@ -247,9 +247,15 @@ func TestNewNodeIsFollowed(t *testing.T) {
 	if got := g.Check(self, n1()); got != entry.NotYet {
 		t.Errorf("got %d for gossip about its cluster, want %d", got, entry.NotYet)
 	}
+	if g.Hear(self, n1(asN2)) {
+		t.Error("the node follows one that it has not met")
+	}
+	if mustFetch, got := g.Hear(self, n1()), outcomeOf(g, self, n1()); !mustFetch || got != waits {
+		t.Errorf("the node %s, and fetches the member list: %t", got, mustFetch)
+	}
 	g.Exchange(self, []entry.Peer{n1(), n1(asN2)})
-	if got := g.Check(self, n1(asN2)); got != entry.None {
-		t.Errorf("got %d after the exchange, want %d", got, entry.None)
+	if got := outcomeOf(g, self, n1(asN2)); got != admits {
+		t.Errorf("after the exchange, the node %s", got)
 	}
 }
 
