@@ -54,9 +54,9 @@ bench-network: build ## a table of commit latency at 0 to 80 ms round trip and 0
 bench-release: bin/peers ## compare with the last release or FROM=REV, ten minutes a round; for example ARGS='-rounds 1 -only remote -workloads cart-64'
 	$(call peers_beside_release,-parts release $(ARGS))
 
-figures: PARTS = all-to-all go-pages go-client page-times parallel pages shared nodes failover illness
+figures: PARTS = all-to-all go-pages go-client page-times parallel pages shared nodes failover illness return
 figures: PGO = auto
-figures: bin/peers ## measure and generate the performance page, 25 minutes on an idle machine; PARTS=nodes replaces only that section
+figures: bin/peers ## measure and generate the performance page, 30 minutes on an idle machine; PARTS=nodes replaces only that section
 	-$(if $(filter page-times parallel pages shared,$(PARTS)),$(MAKE) pages-packages)
 	-$(if $(filter shared,$(PARTS)),$(MAKE) bin/bench-java/spring)
 	-$(if $(filter all-to-all,$(PARTS)),$(MAKE) bin/bench-java/tomcat bin/bench-java/sessnode)

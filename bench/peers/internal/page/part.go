@@ -26,6 +26,7 @@ const (
 	Shared    = "shared"
 	Nodes     = "nodes"
 	Failover  = "failover"
+	Return    = "return"
 )
 
 // Part holds the results of either a comparison or a scenario.

@@ -14,6 +14,7 @@ type table struct {
 var tables = []table{
 	{PageTimes, pageTimes}, {Parallel, parallelRequests}, {Pages, pageRates}, {Shared, sharedConnection},
 	{Nodes, nodes}, {Failover, failover}, {AllToAll, allToAll}, {Client, client}, {Illness, illness}, {GoPages, goPages},
+	{Return, comeback},
 }
 
 // The setups, with their names on the page.
@@ -30,6 +31,25 @@ func failover(s *sheet) {
 		{Name: "slowest request", Text: "Slowest request"},
 	} {
 		s.row(f.Text, amount(s.figure("killed: "+f.Name))+" ms", amount(s.figure("silent: "+f.Name))+" ms")
+	}
+	s.scenarioErrors()
+}
+
+func comeback(s *sheet) {
+	s.head("The node", "Sent, of what it holds", "Time with one copy", "Sent, with disks", "Time with one copy, with disks")
+	for _, absence := range []report.Label{
+		{Name: "pause 0.7 s", Text: "pauses for 0.7 s"},
+		{Name: "pause 1 s", Text: "pauses for 1 s"},
+		{Name: "pause 5 s", Text: "pauses for 5 s"},
+		{Name: "kill", Text: "is killed, and starts again"},
+	} {
+		cells := []string{absence.Text}
+		for _, place := range []string{" in memory: ", " with disks: "} {
+			share := s.figure(absence.Name + place + "sent, of what the node holds")
+			oneCopy := s.figure(absence.Name + place + "time in which some slots have one copy")
+			cells = append(cells, format.Whole(share)+" %", duration(oneCopy*1e6))
+		}
+		s.row(cells...)
 	}
 	s.scenarioErrors()
 }
