@@ -103,6 +103,12 @@ func (f *fleet) start(machines ...*machine) {
 func (f *fleet) bootstrap(machines []*machine) (sessions []string) {
 	f.t.Helper()
 	f.start(machines...)
+	return f.fill(machines)
+}
+
+// fill waits until the nodes are one cluster, and returns the sessions that it has written there.
+func (f *fleet) fill(machines []*machine) (sessions []string) {
+	f.t.Helper()
 	f.await(20*time.Second, machines, lacksCopies)
 	return writeCopies(f.t, machines[0].run, 12, min(f.backups+1, len(machines)))
 }

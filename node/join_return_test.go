@@ -156,7 +156,15 @@ func (c *comeback) String() string {
 
 // play runs the setup until the last restart.
 func (c *comeback) play() {
-	c.sessions = c.bootstrap(c.having(func(*fate) bool { return true }))
+	all := c.having(func(*fate) bool { return true })
+	founders := all
+	if expect := all[0].expect; expect == 2 || expect == 0 && len(all[0].join) <= 2 {
+		founders = all[:2] // Two nodes are a quorum, so more than that may bootstrap two clusters if they start at once.
+	}
+	c.start(founders...)
+	c.await(searchesTime, founders, lacksOneID)
+	c.start(all[len(founders):]...)
+	c.sessions = c.fill(all)
 	for _, m := range c.returning {
 		m.run.Kill()
 		if m.losesState {
@@ -223,6 +231,9 @@ func (c *comeback) judge() string {
 	c.await(time.Minute, members, lacksCopies)
 	c.verify(members, c.sessions)
 	if len(members) > 1 {
+		if !c.isNoticed { // While gossip still lists a node's earlier incarnation, the others may miss its leave and wait for it as for a crash.
+			time.Sleep(gossipTime)
+		}
 		c.drain(members[0])
 		c.verify(members[1:2], c.sessions)
 	}
