@@ -108,6 +108,11 @@ func (f filler) number() uint64 {
 	return f.Uint64() >> f.IntN(64)
 }
 
+// pastMoment returns a time that an age can encode.
+func (f filler) pastMoment() time.Duration {
+	return randomNow - time.Duration(f.number()%uint64(ageMax/time.Microsecond+1))*time.Microsecond
+}
+
 // bytes returns a value of a length at which the encoding may change.
 func (f filler) bytes() []byte {
 	n := []int{0, 1, 6, 126, 127, 128, valueSharedMax, valueSharedMax + 1, 3_000}[min(f.IntN(30), f.IntN(9))]
@@ -132,6 +137,8 @@ func (f filler) mend(v reflect.Value) {
 		if m.Deleted {
 			m.Value = nil
 		}
+	case *replica.NamedVersion:
+		m.Accessed = f.pastMoment()
 	case *replica.Member:
 		m.SendsNoRecord = false // Only gossip tells that.
 	case *replica.Change:
@@ -194,7 +201,7 @@ func (f filler) mendRequest(m *replica.Request) {
 }
 
 func (f filler) mendSession(s *replica.Session) {
-	s.Accessed = randomNow - time.Duration(f.number()%uint64(ageMax/time.Microsecond+1))*time.Microsecond
+	s.Accessed = f.pastMoment()
 	if s.Ending == replica.Alive || s.Reason == replica.ReasonUnknown {
 		s.Reason, s.EndedAt = replica.ReasonUnknown, 0
 	}
