@@ -40,7 +40,9 @@ func (c *Core) closedFor(now replica.Instant, slot uint32) time.Duration {
 		return 0
 	}
 	takesDetour := c.Relay(now, slot) != 0
-	opensOnRequest := c.SitsOut(now) && c.waitLeft(now, s) == 0 // A minority takes over some seconds after a visitor has asked it.
+	// Once its wait for the replicas is over, a minority opens the slot some seconds after a visitor has asked. That request must outlast the election.
+	isMinority := c.SitsOut(now) || c.side.IsMinority()
+	opensOnRequest := isMinority && c.waitLeft(now, s) == 0
 	if takesDetour || opensOnRequest {
 		return 0
 	}

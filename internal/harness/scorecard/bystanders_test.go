@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/sessnode/sessnode/failover"
 	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/cluster/closedslot"
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
@@ -163,6 +164,28 @@ func TestNodeThatWaitsForDisksRefusesAtOnce(t *testing.T) {
 		if took := time.Since(began); took >= promptMax || closedslot.For(err) == 0 {
 			t.Errorf("got %v after %v, want a refusal for a closed slot at once", err, took)
 		}
+	})
+}
+
+// A minority whose wait for the others is over opens its slots on request, so they are not closed, however long they have lacked a copy.
+func TestMinorityServesTheRequestsThatWakeIt(t *testing.T) {
+	testenv.Slow(t)
+	log := logOnFailure(t)
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, setup{nodes: 3, backups: 1, slots: drawnSlots}, log)
+		c.isolate(0)
+		defer c.mend()
+		time.Sleep(failover.GiveUpAfterDefault + 5*time.Second)
+		var loads sync.WaitGroup
+		for number := range drawnSlots {
+			loads.Go(func() {
+				key := replica.Key{App: "default", ID: fmt.Sprint("absent-", number)}
+				if _, err := c.nodeAt(0).Load(closedslot.WithSharedTimeout(t.Context()), &replica.Load{Key: key}); !errors.Is(err, replica.ErrNotFound) {
+					t.Errorf("%s: got %v, want ErrNotFound", key.ID, err)
+				}
+			})
+		}
+		loads.Wait()
 	})
 }
 
