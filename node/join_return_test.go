@@ -158,7 +158,8 @@ func (c *comeback) String() string {
 func (c *comeback) play() {
 	all := c.having(func(*fate) bool { return true })
 	founders := all
-	if expect := all[0].expect; expect == 2 || expect == 0 && len(all[0].join) <= 2 {
+	needsMajority := len(all[0].join) > 2 && (all[0].expect == 0 || c.split == node.SplitGuard)
+	if all[0].expect <= 2 && !needsMajority {
 		founders = all[:2] // Two nodes are a quorum, so more than that may bootstrap two clusters if they start at once.
 	}
 	c.start(founders...)
