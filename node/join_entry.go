@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"math/rand/v2"
 	"slices"
 
 	"github.com/sessnode/sessnode/node/internal/entry"
@@ -114,9 +115,28 @@ func (n *Node) checkHearsay(peer meta) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.members.gate.IsHearsay(n.entryPeer(peer)) {
+		n.members.listsWanted = listsAfterNews
 		return errHearsay
 	}
 	return nil
+}
+
+// listsAfterNews is how many members a node asks for their lists after it has joined, or has refused hearsay. The first may lack the news too.
+const listsAfterNews = 2
+
+// takeInformant returns the address of a member whose list the next search should fetch, or nothing.
+//
+// Say that B and C join through A at the same moment. B refuses the gossip about C, which has no cluster id yet. Gossip about C's id may then
+// miss B, and the two would not meet until the next full exchange, up to half a minute later.
+func (n *Node) takeInformant() []string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	others := slices.DeleteFunc(slices.Clone(n.members.alive), func(m replica.Member) bool { return m.Boot == n.self.Boot })
+	if n.members.listsWanted == 0 || len(others) == 0 {
+		return nil
+	}
+	n.members.listsWanted--
+	return []string{others[rand.N(len(others))].Addr}
 }
 
 // checkCluster returns an error if a peer's cluster id or settings keep it out of this node's cluster. Node.mu is held.
