@@ -45,7 +45,7 @@ func (c Config) Build() (*Store, error) {
 	if users != nil && c.Manager == nil {
 		return nil, errors.New("scsstore: UserKey needs Manager, whose codec reads the sessions")
 	}
-	return &Store{target: target, users: users, manager: c.Manager, userKey: c.UserKey, labelKey: c.LabelKey}, nil
+	return &Store{target: target, users: users, manager: c.Manager, userKey: c.UserKey, labelKey: c.LabelKey, deleted: &deletions{}}, nil
 }
 
 // New returns a store with the defaults of [Config]. It panics for a nil store.
@@ -66,7 +66,7 @@ type Store struct {
 	users             *adapter.Users // users is nil without Config.UserKey.
 	manager           *scs.SessionManager
 	userKey, labelKey string
-	deleted           deletions
+	deleted           *deletions
 }
 
 // errNoToken is not expected from scs, which gives every session a token before it commits.
