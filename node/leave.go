@@ -27,6 +27,8 @@ func (n *Node) leave() (left bool) {
 	n.waitUntil(leaveWait, func() bool { return n.core.Open() == 0 })
 	n.mu.Lock()
 	held := n.heldCopies()
+	// Leaving drops the slots that are empty. If their copies on disk were still those of an earlier run, the next start would call them outdated.
+	n.core.SaveAll(n.cfg.Clock(), &n.effects)
 	n.core.Leave(&n.effects)
 	n.dispatch(n.cfg.Clock())
 	n.mu.Unlock()

@@ -51,6 +51,13 @@ func TestQuickRestarts(t *testing.T) {
 	playKnown(t, drawnCell{setup: setup{nodes: 3, hasDisks: true}, trouble: upkeep(restarting(0), restartingAll(replica.LineageMax+1))})
 }
 
+// There are so many slots that some have no session.
+func TestQuickRestartsOfEmptySlots(t *testing.T) {
+	testenv.Slow(t)
+	s := setup{nodes: 1, backups: 1, slots: 256, split: node.SplitAvailable, hasDisks: true, isEmbedded: true}
+	play(t, drawnCell{setup: s, trouble: upkeep(restartingAll(5)), step: noStep})
+}
+
 func TestStopAfterBothStall(t *testing.T) {
 	playKnown(t, drawnCell{setup: setup{nodes: 2}, trouble: stopsAfterStall(0), lasts: 5 * time.Second})
 }
