@@ -79,3 +79,56 @@ func TestClaimExceedsThePromisedEpochs(t *testing.T) {
 		t.Errorf("%s outranks the later %s", brief(late), brief(next))
 	}
 }
+
+// B is promoted with the promise of C, and falls silent before its claim has reached anybody. A then evicts B with another promise of C. If
+// the claim of B arrives late, it must not outrank that of A. B may have promised the slot to A before, and so claim a higher epoch than usual.
+func TestClaimExceedsTheEpochsThatItsPromisersHaveReserved(t *testing.T) {
+	for name, hasPromised := range map[string]bool{"B has promised nothing": false, "B has promised the slot before": true} {
+		t.Run(name, func(t *testing.T) {
+			r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 2})
+			a, b, c := r.primary, r.backups[0], r.backups[1]
+			first := a.core.Claim(r.slot)
+			if hasPromised {
+				ask := &replica.Ask{Round: 1, Slots: []replica.AskedSlot{{Slot: r.slot, Known: first, Epoch: first.Epoch + 16}}}
+				b.core.Receive(b.instant(r.now), a.self.Boot, ask, &replica.Effects{})
+			}
+			r.fate = func(from, to *simNode, _ replica.Message) fate {
+				isPromoted := b.core.Role(r.slot) == replica.Primary
+				if isPromoted && (from == b || to == b) || !isPromoted && from == a {
+					return drop
+				}
+				return pass
+			}
+			r.await("B is elected", 3*time.Second, func() bool { return b.core.Role(r.slot) == replica.Primary })
+			r.await("C follows a new claim", 3*time.Second, func() bool { return c.core.Claim(r.slot).Above(first) })
+			if late, next := b.core.Claim(r.slot), c.core.Claim(r.slot); next.Primary != a.self.Boot || next.Epoch <= late.Epoch {
+				t.Errorf("got %s after %s, want a higher epoch of A", brief(next), brief(late))
+			}
+		})
+	}
+}
+
+// B is promoted, but its claims are held up. A begins an election, which the refusal of C ends before the answer of B arrives.
+func TestAnswerToAnEndedElectionDeposesThePrimary(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 2})
+	a, b := r.primary, r.backups[0]
+	r.fate = func(from, _ *simNode, m replica.Message) fate {
+		_, isAnswer := m.(*replica.Answer)
+		switch isPromoted := b.core.Role(r.slot) == replica.Primary; {
+		case !isPromoted && from == a:
+			return drop
+		case isPromoted && from == b && isAnswer:
+			return keep
+		case isPromoted && from == b:
+			return drop
+		}
+		return pass
+	}
+	r.await("B answers an election of A", 3*time.Second, func() bool { return len(r.kept) > 0 })
+	r.run(5 * time.Millisecond)
+	r.release()
+	r.run(time.Millisecond)
+	if got, want := a.core.Claim(r.slot), b.core.Claim(r.slot); !got.Same(want) {
+		t.Errorf("A knows %s, want %s", brief(got), brief(want))
+	}
+}

@@ -255,7 +255,7 @@ func TestDecodeSkipsTrailingFieldsOfRecords(t *testing.T) {
 	commit.Lock, commit.Peek = sampleStamp, true
 	lock := replica.Lock{Key: sampleKey, Held: sampleStamp, Lease: time.Second}
 	list := replica.List{Slot: 3, App: "shop", NotAfter: 5, MoreSlots: 7, Prefix: "p", All: true, AfterApp: "shop"}
-	answered := replica.AnsweredSlot{Slot: 3, Holds: true, Waits: true, IsNew: true, Claim: sampleClaim, Newest: sampleStamp, Digest: 7}
+	answered := replica.AnsweredSlot{Slot: 3, Holds: true, Waits: true, IsNew: true, Claim: sampleClaim, Newest: sampleStamp, Digest: 7, Epoch: 33}
 	for _, c := range []struct {
 		name   string
 		record []byte
@@ -290,7 +290,7 @@ func TestDecodeSkipsTrailingFieldsOfRecords(t *testing.T) {
 			r.rest = append([]byte{1}, r.rest...)
 			return readRemembered(r)
 		}},
-		{"asked", appendAsk(nil, &replica.Ask{Slots: []replica.AskedSlot{{Slot: 3}}})[3:], []replica.AskedSlot{{Slot: 3}},
+		{"asked", appendAsk(nil, &replica.Ask{Slots: []replica.AskedSlot{{Slot: 3, Epoch: 17}}})[3:], []replica.AskedSlot{{Slot: 3, Epoch: 17}},
 			func(r *reader) any {
 				r.rest = append([]byte{0, 0, 1}, r.rest...)
 				return readAsk(r).Slots

@@ -121,6 +121,8 @@ func controlSamples() []sample {
 			{Slot: 700, Verdict: replica.Outranked, Claim: sampleClaim},
 			{Slot: 702, Holds: true, Position: replica.Position{Epoch: 12, Seq: 345_680}},
 		}}},
+		{"Ask-epoch", &replica.Ask{Round: 9, Slots: []replica.AskedSlot{{Slot: 700, Known: sampleClaim, Epoch: 28}}}},
+		{"Answer-epoch", &replica.Answer{Round: 9, Slots: []replica.AnsweredSlot{{Slot: 700, Epoch: 44}}}},
 		{"Answer-restored", &replica.Answer{Round: 9, Slots: []replica.AnsweredSlot{{
 			Slot: 700, Holds: true, OfClaim: true, Position: replica.Position{Epoch: 12, Seq: 345_680}, Claim: sampleClaim,
 			Newest: sampleStamp, Digest: 0xf1f2f3f4f5f6f7f9,
