@@ -120,7 +120,7 @@ func (t *Table) StopCooling() { t.coldCandidates, t.coldCandidatesListed = nil, 
 func (t *Table) cool(r *Record, save func(*Record)) bool {
 	as, v := r.packed.stored(), r.View()
 	switch {
-	case r.packed.has(packedUnsaved):
+	case r.unsaved:
 	case t.coolable(v) == 0:
 		return false
 	case !as.all:

@@ -85,10 +85,10 @@ func (t *Table) Open(r *Record) {
 		return
 	}
 	v := &model.Session{}
-	unsaved, as := r.packed.has(packedUnsaved), r.packed.unpack(v, nil)
+	as := r.packed.unpack(v, nil)
 	r.packed = ""
 	t.setUnpacked(r, v)
-	r.unsaved, r.stored = unsaved, !unsaved
+	r.stored = !r.unsaved
 	r.at, r.InStore = as.at, as.all
 	v.Key = r.ownKey.hold(v.Key)
 	model.Summarize(v)
@@ -117,9 +117,6 @@ func (t *Table) setUnpacked(r *Record, v *model.Session) {
 // pack packs the session of a record, which must have nothing pending.
 func (r *Record) pack() {
 	r.packed = packAs(r.Newest, storedAs{r.at, r.InStore, r.Newest.IsCold()})
-	if r.unsaved { // The disk is behind.
-		r.packed = r.packed.with(packedUnsaved)
-	}
 	r.dropVersions()
 }
 
@@ -192,7 +189,7 @@ func (t *Table) compactRecord(r *Record) {
 func (t *Table) Unpin(spend Budget) (all bool) {
 	for ; len(t.movedOnHeap) > 0; t.movedOnHeap = t.movedOnHeap[1:] {
 		r := t.onHeap(t.movedOnHeap[0])
-		if r == nil || r.versions != nil || r.packed.has(packedUnsaved) { // Save lists an unsaved one again.
+		if r == nil || r.versions != nil || r.unsaved { // Save lists an unsaved one again.
 			continue
 		}
 		if ok := spend(packCost); !ok {

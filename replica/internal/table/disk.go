@@ -45,15 +45,11 @@ func (t *Table) Unsaved() int { return len(t.unsaved) }
 
 // MarkUnsaved lists a record for the next Save, because it has changed or was deleted.
 func (t *Table) MarkUnsaved(r *Record) {
-	switch {
-	case r.versions != nil && r.unsaved, r.versions == nil && r.packed.has(packedUnsaved):
+	if r.unsaved {
 		return
-	case r.versions != nil:
-		r.unsaved = true
-	case r.heapIndex >= 0:
-		r.packed = r.packed.with(packedUnsaved)
 	}
-	if len(t.unsaved) >= t.UnsavedMax() { // Deleted sessions that stay on disk would be deleted again after a restart.
+	r.unsaved = r.versions != nil || r.heapIndex >= 0 // Any other record only stands for its key.
+	if len(t.unsaved) >= t.UnsavedMax() {             // Deleted sessions that stay on disk would be deleted again after a restart.
 		t.unsaved = slices.DeleteFunc(t.unsaved, func(r *Record) bool { return r.heapIndex < 0 && t.PeekHead(r.Key()) == nil })
 	}
 	t.unsaved = append(t.unsaved, r)
@@ -66,7 +62,7 @@ func (t *Table) ResetUnsaved(all bool) {
 		return
 	}
 	for _, r := range t.unsaved {
-		r.clearUnsaved()
+		r.unsaved = false
 	}
 	t.unsaved = nil
 }
@@ -85,7 +81,7 @@ func (t *Table) Save(visit func(model.Key, *Record)) {
 		if r == nil {
 			continue
 		}
-		r.clearUnsaved()
+		r.unsaved = false
 		if r.versions != nil {
 			r.stored = true
 		} else if r.heapIndex >= 0 { // It may move off-heap now.
@@ -96,14 +92,6 @@ func (t *Table) Save(visit func(model.Key, *Record)) {
 	t.unsaved = t.unsaved[:0]
 	if cap(t.unsaved) > unsavedRoomMax {
 		t.unsaved = nil
-	}
-}
-
-func (r *Record) clearUnsaved() {
-	if r.versions != nil {
-		r.unsaved = false
-	} else {
-		r.packed = r.packed.without(packedUnsaved)
 	}
 }
 
@@ -119,8 +107,8 @@ func (t *Table) Locate(stored *model.Session, at StoredAt) {
 	case !as.all && !as.cold:
 	case r.versions != nil:
 		r.at, r.InStore = as.at, as.all
-	case r.packed.has(packedUnsaved):
-		r.packed = packAs(v, as).with(packedUnsaved)
+	case r.unsaved:
+		r.packed = packAs(v, as)
 	default:
 		t.moveOffHeap(r, v, as)
 	}

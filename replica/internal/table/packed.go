@@ -23,7 +23,6 @@ const (
 	packedSettings     = 1 << 4
 	packedEnding       = 1 << 5
 	packedSpan         = 1 << 6
-	packedUnsaved      = 1 << 7 // packedUnsaved means that Table.unsaved lists the record.
 )
 
 // The forms of a timestamp, relative to the timestamp of the session.
@@ -171,31 +170,6 @@ func appendBeside(b []byte, s, session model.Stamp) []byte {
 func (p packed) Key() model.Key {
 	r := unpacker(p)
 	return model.Key{App: r.text(), ID: r.text()}
-}
-
-// flagsAt returns where the flags lie.
-func (p packed) flagsAt() int {
-	r := unpacker(p)
-	r.text()
-	r.text()
-	return len(p) - len(r)
-}
-
-func (p packed) has(flag byte) bool { return p[p.flagsAt()]&flag != 0 }
-
-func (p packed) with(flag byte) packed {
-	b := []byte(p)
-	b[p.flagsAt()] |= flag
-	return packed(b)
-}
-
-func (p packed) without(flag byte) packed {
-	if !p.has(flag) {
-		return p
-	}
-	b := []byte(p)
-	b[p.flagsAt()] &^= flag
-	return packed(b)
 }
 
 // unpack decodes the session into s, which then shares the memory of p. It uses attrs if they are enough: attributes of

@@ -16,6 +16,7 @@ type Record struct {
 	dueAt        time.Duration // dueAt is when expiry looks at the record again.
 	heapIndex    int32         // heapIndex is the position in expiryHeap. For negative values see notNumbered.
 	chargedBytes int32         // chargedBytes is the size that the record counts for, negated if its session lives.
+	unsaved      bool          // unsaved means that Table.unsaved lists the record, which keeps it on the heap.
 
 	versionsRoom versions // versionsRoom backs versions, so that a read finds both with one cache miss.
 }
@@ -43,7 +44,6 @@ type versions struct {
 
 	at            StoredAt // at is where the disk has a version of the session.
 	InStore       bool     // InStore means that the version on disk has every value of Newest.
-	unsaved       bool     // unsaved means that Table.unsaved lists the record.
 	stored        bool     // stored means that the session was saved whole, so that later saves need only its changes.
 	readFor       Reader   // readFor is why the values were read from disk, until they are used.
 	attrsBytes    uint32   // attrsBytes is the liveBytes of the last charge.

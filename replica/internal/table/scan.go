@@ -44,21 +44,30 @@ func (t *Table) Versions() iter.Seq2[model.Key, *model.Session] {
 
 // Sorted returns every record in the order of keys, as PeekHead does.
 func (t *Table) Sorted() []*Record {
-	all := slices.AppendSeq(make([]*Record, 0, t.Len()), t.each(t.lookHead))
-	for v := range t.tombstones.all() {
-		all = append(all, Detached(v))
+	type keyed struct {
+		key    model.Key // key is decoded once, because that costs more than a comparison.
+		record *Record
 	}
-	slices.SortFunc(all, func(a, b *Record) int { return model.CompareKeys(a.Key(), b.Key()) })
-	return all
+	all := make([]keyed, 0, t.Len())
+	for r := range t.each(t.lookHead) {
+		all = append(all, keyed{r.Key(), r})
+	}
+	for v := range t.tombstones.all() {
+		r := Detached(v)
+		all = append(all, keyed{r.Key(), r})
+	}
+	slices.SortFunc(all, func(a, b keyed) int { return model.CompareKeys(a.key, b.key) })
+	records := make([]*Record, len(all))
+	for i, k := range all {
+		records[i] = k.record
+	}
+	return records
 }
 
 // Keys returns every key in order. They are copies, which do not keep old versions of sessions in memory.
 func (t *Table) Keys() []model.Key {
-	all := t.Sorted()
-	keys := make([]model.Key, 0, len(all))
-	for _, r := range all {
-		keys = append(keys, model.CloneKey(r.Key()))
-	}
+	keys := t.KeysToSend(false)
+	slices.SortFunc(keys, model.CompareKeys)
 	return keys
 }
 
