@@ -30,7 +30,7 @@ func (b *batch) reset() {
 	clear(b.changes)
 	clear(b.locations)
 	b.changes, b.bodies, b.bytes, b.locations = b.changes[:0], b.bodies[:0], b.bytes[:0], b.locations[:0]
-	if cap(b.bodies) > 4*batchBytes {
+	if cap(b.bodies) > 2*batchBytes {
 		b.bodies, b.plain, b.locations = nil, nil, nil
 	}
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// batchBytes is the amount of data that triggers writing a batch.
-const batchBytes = 1 << 20
+// batchBytes is the amount of data that triggers writing a batch. Each batch costs an fsync, so smaller ones would slow down a node that
+// writes all its slots again. A disk that needs 2 s for one batch counts as late.
+const batchBytes = 4 << 20
 
 // yield lets requests run: the scheduler would preempt a long computation only after ten milliseconds.
 func yield() { runtime.Gosched() }
