@@ -131,6 +131,43 @@ func TestCommitThatAnEvictionCompletesSurvivesOnDisk(t *testing.T) {
 	}
 }
 
+// B and C back A up, and only C gets a commit. A evicts B, but its claim is held up on the way to C. Right after the answer, A crashes with
+// a disk that hangs, and C restarts. B takes over without the commit, which only the disk of C has.
+func TestCommitThatAnEvictionCompletesSurvivesOnTheBackupsDisk(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 2, stores: true, detectsSplits: true, multipleDeaths: true})
+	evicted, backup := r.backups[0], r.backups[1]
+	r.run(time.Second)
+	r.hangDisk(r.primary.name)
+	hasEvicted := func() bool { return !r.primary.core.Claim(r.slot).Holds(evicted.self.Boot) }
+	r.fate = func(from, to *simNode, _ replica.Message) fate {
+		switch {
+		case from == evicted || to == evicted:
+			return drop
+		case from == r.primary && hasEvicted():
+			return keep
+		}
+		return pass
+	}
+	got := r.set(r.primary, "new", replica.DurableAll)
+	r.await("the eviction", 5*time.Second, hasEvicted)
+	r.run(50 * time.Millisecond)
+	if !got.given {
+		r.release()
+	}
+	r.await("the commit", 50*time.Millisecond, func() bool { return got.given })
+	if got.Status != replica.StatusOK || got.Copies != 2 {
+		t.Fatalf("the commit has the answer %+v", got)
+	}
+	r.kill(r.primary.name, 10*time.Millisecond)
+	r.run(unsavedFor)
+	r.kill(backup.name, 10*time.Millisecond)
+	r.fate = nil
+	r.run(2 * time.Second)
+	r.restart(backup.name)
+	r.run(5 * time.Second)
+	r.wantValue(r.id, "v", "new")
+}
+
 // A evicts C, which does not hear of that, and saves a commit that B has only in memory. A restarts, and learns the former claim from C while
 // B still runs. B then crashes, and C takes over.
 func TestDiskIsReadIfItsClaimIsNewerThanTheKnownOne(t *testing.T) {

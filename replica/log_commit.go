@@ -30,12 +30,14 @@ func (s *Slot) advanceCommitted(fx *Effects) {
 // completeEntries visits the pending entries in order. One completes when enough backups have it and no earlier entry
 // of its sessions is pending.
 func (s *Slot) completeEntries(fx *Effects) {
+	knowEviction := s.copyCount(s.primary.evictionBarrier) > s.backupCount()
 	for _, item := range s.tail.items {
 		if !item.pending {
 			continue
 		}
 		copies := s.copyCount(item.entry.Seq)
 		isDurable := copies-1 >= min(item.backupsNeeded, s.backupCount()) &&
+			(item.backupsNeeded == 0 || knowEviction) &&
 			item.isFirstPending() &&
 			(!item.waitsForStores || s.isStored(item.entry.Seq) || s.areStoresOverdue(item)) &&
 			!s.awaitsLearner(item.entry.Seq)
@@ -64,6 +66,15 @@ func (s *Slot) AwaitAllBackups() {
 			item.backupsNeeded = s.backupCount()
 		}
 	}
+}
+
+// announceEviction makes the pending entries wait until the remaining backups have acknowledged an entry under the claim of an eviction.
+//
+// Say that C has an entry and B lacks it. A evicts B, acknowledges the commit, and crashes before C has the claim. If C now restarts, B takes
+// over without the entry. The disk of C still names B as a replica, so it would be left unread, and then overwritten.
+func (s *Slot) announceEviction(now Instant, fx *Effects) {
+	s.primary.evictionBarrier = s.tail.head + 1
+	s.append(now, emptyEntry(), fx)
 }
 
 // isFirstPending reports whether no earlier entry is pending on any session of this one.

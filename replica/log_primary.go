@@ -12,6 +12,7 @@ type primaryState struct {
 	followers        []*follower   // followers lists the claim's backups in its order, then learners.
 	inheritedAt      Instant       // This node knows of every access after inheritedAt; see expiry_slack.go.
 	readBarrier      uint64        // readBarrier is the entry that every backup must have before reads are served.
+	evictionBarrier  uint64        // evictionBarrier is the entry that every backup must have before commits complete; see announceEviction.
 	answered         answered      // answered is the range of direct replies in the last acknowledgement.
 	ackHeld          time.Duration // ackHeld is Ack.Held of that acknowledgement.
 	hurriedFor       uint64        // hurriedFor was the last entry when Hurry last did something.
