@@ -21,6 +21,7 @@ type pairHistory struct {
 	troubledAt time.Duration // troubledAt is when the two last did not hear each other.
 	apartSince time.Duration // apartSince is since when no third node has connected them either, or zero.
 	apartAt    time.Duration // apartAt is the last moment at which that had lasted for apartAfter.
+	wereSides  bool          // wereSides means that at some moment since apartSince, each of the two heard another member.
 }
 
 func (s *search) pair(a, b *simNode) pairHistory { return s.sides[pairOf(a.name, b.name)] }
@@ -58,8 +59,10 @@ func (s *search) survey() {
 		for j, b := range up[:i] {
 			isDirect, isBridged := heard[i]&(1<<j) != 0, heard[i]&heard[j]&^newcomers != 0
 			p := s.pair(a, b).after(s.now, isDirect, isBridged)
+			areSides := !isDirect && heard[i] != 0 && heard[j] != 0
+			p.wereSides = p.apartSince != 0 && (p.wereSides || areSides)
 			s.sides[pairOf(a.name, b.name)] = p
-			if p.apartAt == s.now && !isDirect && heard[i] != 0 && heard[j] != 0 {
+			if p.apartAt == s.now && areSides {
 				s.notePartition("%s and %s do not hear each other", a.name, b.name)
 				s.net.cuts.mendedAt = s.now
 			}
@@ -90,6 +93,9 @@ func (p pairHistory) after(now time.Duration, isDirect, isBridged bool) pairHist
 // reported accepts that a node wins an election without having heard of the highest claim, if it is apart from all replicas that know that
 // claim. This extends checkPromotion to held streams.
 func (s *search) reported(n *simNode, e replica.Event) {
+	if e.Kind == failover.EventEvicted {
+		s.noteEvictionOfOtherSide(n, s.boots[e.Peer])
+	}
 	highest := s.check.highest[e.Slot]
 	isElected := e.Kind == failover.EventPromoted || e.Kind == failover.EventEvicted
 	isUnaware := !highest.Holds(n.self.Boot) || highest.Above(n.core.Claim(e.Slot))
@@ -104,5 +110,18 @@ func (s *search) reported(n *simNode, e replica.Event) {
 	if !slices.ContainsFunc(s.cast(nil, nil), couldTell) {
 		s.notePartition("%s goes on with slot %d, and has not heard of epoch %d", n.name, e.Slot, highest.Epoch)
 		s.check.divided[e.Slot] = true
+	}
+}
+
+// noteEvictionOfOtherSide records a partition if a primary evicts a backup of the other half of four nodes (G4, G12). Say that A hears only B,
+// and C only D. A may evict C with the promise and the lease of B, although its link to B has failed too by then.
+func (s *search) noteEvictionOfOtherSide(primary, backup *simNode) {
+	if s.cfg.guard || backup == nil || !backup.up {
+		return
+	}
+	s.survey()
+	if p := s.pair(primary, backup); p.wereSides && p.apartAt == s.now {
+		s.notePartition("%s evicts %s, which is on another side", primary.name, backup.name)
+		s.net.cuts.mendedAt = s.now
 	}
 }
