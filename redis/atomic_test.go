@@ -200,6 +200,26 @@ func TestWatchLosesNoUpdate(t *testing.T) {
 	})
 }
 
+// A script's writes are stored only at its end, but its listings must show them, as those of Redis do.
+func TestScriptListsItsOwnWrites(t *testing.T) {
+	const writes = `redis.call("SET", "new", 1) redis.call("DEL", "gone", "gone too") redis.call("SET", "retyped", 1) redis.call("INCR", "kept") ` +
+		`redis.call("SELECT", 1) redis.call("SET", "elsewhere", 1) redis.call("SELECT", 0) `
+	for listing, want := range map[string]string{
+		`local all = redis.call("KEYS", "*") table.sort(all) return all`:                    "[kept new retyped]",
+		`return redis.call("KEYS", "n*")`:                                                   "[new]",
+		`local all = redis.call("SCAN", 0, "TYPE", "string")[2] table.sort(all) return all`: "[kept new retyped]",
+		`return redis.call("SCAN", 0, "TYPE", "hash")[2]`:                                   "[]",
+		`return redis.call("DBSIZE")`:                                                       "3",
+	} {
+		c := dial(t, serveTest(t, Config{}))
+		c.do("MSET", "kept", "1", "gone", "1", "gone too", "1")
+		c.do("HSET", "retyped", "field", "1")
+		if got := c.do("EVAL", writes+listing, "0"); got != want {
+			t.Errorf("%s: got %s, want %s", listing, got, want)
+		}
+	}
+}
+
 func TestWatch(t *testing.T) {
 	addr := serveTest(t, Config{})
 	c, other := dial(t, addr), dial(t, addr)

@@ -58,6 +58,9 @@ func scan(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
+	if cursor == 0 {
+		l.addUnstored(r)
+	}
 	r.Reply.Array(2)
 	r.Reply.Text(strconv.FormatUint(cursor, 10))
 	return r.streamTexts(l.keys)
@@ -90,6 +93,7 @@ func keys(ctx context.Context, r *request) (err error) {
 	if err != nil {
 		return err
 	}
+	l.addUnstored(r)
 	return r.streamTexts(l.keys)
 }
 
@@ -122,6 +126,14 @@ func databaseSize(ctx context.Context, r *request) error {
 		count += len(ids)
 		return nil
 	})
+	for _, c := range r.corrections() {
+		if c.StoredKind != datatype.None {
+			count--
+		}
+		if c.Kind != datatype.None {
+			count++
+		}
+	}
 	r.Reply.Int(int64(count))
 	return err
 }
@@ -144,9 +156,19 @@ func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
 		return err
 	})
 	for i, key := range keys {
-		if isListed[i] && !r.hasDeleted(key) {
+		if isListed[i] && !r.isCorrected(key) {
 			l.keys, l.sizeBytes = append(l.keys, key), l.sizeBytes+len(key)
 		}
 	}
 	return err
+}
+
+// addUnstored adds the keys that a script or its transaction has created or given another kind, if they belong in the list.
+func (l *keyList) addUnstored(r *request) {
+	for _, c := range r.corrections() {
+		isOfKind := c.Kind != datatype.None && (l.Kind == nil || *l.Kind == c.Kind)
+		if isOfKind && l.Matches(c.Key) {
+			l.keys = append(l.keys, c.Key)
+		}
+	}
 }

@@ -28,7 +28,7 @@ func TestLoadedScriptWorksAtEveryNode(t *testing.T) {
 func TestScriptUsesUndeclaredKeys(t *testing.T) {
 	c := dial(t, serveTest(t, Config{}))
 	const script = `local n = redis.call('INCR', KEYS[1]) redis.call('SELECT', 2) redis.call('SET', KEYS[1] .. n, n) return redis.call('DBSIZE')`
-	if got := c.do("EVAL", script, "1", "k") + c.do("EVAL", script, "1", "k"); got != "01" {
+	if got := c.do("EVAL", script, "1", "k") + c.do("EVAL", script, "1", "k"); got != "12" {
 		t.Errorf("got %s", got)
 	}
 	c.transcript("GET k → 2\nSELECT 2 → OK\nMGET k1 k2 → [1 2]")

@@ -83,6 +83,8 @@ var programs = []string{
 	`redis.call("SET", KEYS[1], cjson.encode{ARGV[1], ARGV[2] + 0.5}) return cjson.decode(redis.call("GET", KEYS[1]))`,
 	`redis.call("SELECT", 1) return {redis.call("SETNX", KEYS[1], ARGV[1]), redis.call("TYPE", KEYS[2]), redis.call("PING")}`,
 	`redis.call("SET", KEYS[1], ARGV[1]) redis.call("PEXPIRE", KEYS[1], -1) return redis.call("EXISTS", KEYS[1], KEYS[2])`,
+	`redis.call("SET", KEYS[1], ARGV[1]) redis.call("DEL", KEYS[2]) redis.call("RPUSH", KEYS[2], "x") ` +
+		`return {#redis.call("KEYS", "*"), #redis.call("SCAN", 0, "COUNT", 1000000, "TYPE", "string")[2]}`,
 	`return {redis.pcall("NOTHING"), redis.pcall("GET"), redis.pcall("MULTI"), redis.pcall("WATCH", KEYS[1]), redis.pcall("EVAL", "return 1", 0)}`,
 	"#!lua flags=no-writes\n" + `return {redis.call("TYPE", KEYS[1]), redis.pcall("DEL", KEYS[2])}`,
 }

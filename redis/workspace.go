@@ -3,6 +3,7 @@ package redis
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
@@ -84,9 +85,17 @@ func (w *workspace) run(ctx context.Context, q *request) error {
 	return w.Err
 }
 
-// hasDeleted reports whether the command runs in a workspace in which a key has been deleted.
-func (r *request) hasDeleted(key string) bool {
-	return r.space != nil && r.space.HasDeleted(keyspace.Name{App: r.App, Database: r.database, Key: key})
+// isCorrected reports whether the command runs in a workspace that has created or deleted a key, or given it another kind.
+func (r *request) isCorrected(key string) bool {
+	return r.space != nil && r.space.Corrects(keyspace.Name{App: r.App, Database: r.database, Key: key})
+}
+
+// corrections returns the keys of the request's database for which isCorrected is true.
+func (r *request) corrections() []keyspace.Correction {
+	if r.space == nil {
+		return nil
+	}
+	return slices.Collect(r.space.Corrections(r.App, r.database))
 }
 
 // grow counts what a command adds to a key beyond its arguments, if it runs in a workspace.

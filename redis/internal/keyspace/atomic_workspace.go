@@ -44,6 +44,8 @@ type workingKey struct {
 	Found
 	value  *datatype.Value
 	access datatype.Access // access combines what all commands do to the key.
+	// storedKind is the kind that the key had before the first command.
+	storedKind string
 	// needsAll means that a command has needed all fields.
 	needsAll bool
 	// allowedBy is the clock of the last script whose limits were raised for the size of the key, of which allowedFor was loaded then.
@@ -81,12 +83,6 @@ func (s *Space) OnCopy(n Name, v *datatype.Value, body func(w *Workspace) error)
 
 // IsLarge reports whether scripts and transactions had better load a key in parts.
 func (s *Space) IsLarge(n Name) bool { return s.large.has(n) }
-
-// HasDeleted reports whether a command has deleted a key.
-func (w *Workspace) HasDeleted(n Name) bool {
-	k := w.byName[n]
-	return k != nil && k.value.Removed && !k.value.Exists()
-}
 
 // Do applies a step to the working copy of a key.
 func (w *Workspace) Do(ctx context.Context, n Name, st *Step) error {
@@ -149,6 +145,7 @@ func (w *Workspace) add(ctx context.Context, n Name, st *Step) *workingKey {
 		k.Found = k.loaded.Found
 	}
 	k.value = w.attempt.space.ValueOf(&k.Found, w.now)
+	k.storedKind = k.value.Kind
 	w.keys, w.byName[n] = append(w.keys, k), k
 	if w.attempt.isLong() { // Requests in the queues would time out, although they may need none of these keys.
 		w.attempt.leaveQueues()
