@@ -98,6 +98,10 @@ func TestEventCheckAllowsNoSilenceToADiskWithTheGroups(t *testing.T) {
 				t.Fatalf("the slot was not revived:\n%s", w.describe(p.slot))
 			}
 			w.wantVerdict("", p.shop.groups[0].verify)
+			// Whether the session ends in the very step that revives the slot depends on the client's retries, so the check gets such a step too.
+			revived := replica.Event{Kind: failover.EventRevived, Slot: p.slot}
+			ended := replica.Event{Kind: replica.EventExpired, Slot: p.slot, Key: replica.Key{App: shopApp, ID: p.id}}
+			w.hooks.onStep(w.boots[w.nodes["n1"].core.Claim(p.slot).Primary], &replica.Effects{Events: []replica.Event{revived, ended}})
 			p.wantEndExcused(false)
 		})
 	}

@@ -39,6 +39,22 @@ func promised(t *testing.T) (*world, *replica.Ask) {
 	return w, &replica.Ask{Round: failover.ConfirmRound, Ballot: known.Epoch, Slots: []replica.AskedSlot{{Slot: known.Slot, Known: known}}}
 }
 
+// Three of five nodes have promised a high ballot to a candidate that has since gone. Their promises for a lower ballot are no votes, so the
+// backup must not claim the slot with that. The earlier candidate may have been elected, and its claim would outrank the new one.
+func TestPromotionUnderGuardNeedsTheVotesOfAMajority(t *testing.T) {
+	const high = 1600
+	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 1, backups: 1, guard: true})
+	backup, known := r.backups[0], r.primary.core.Claim(r.slot)
+	for _, n := range r.others {
+		r.answerOf(n.name, r.primary.name, &replica.Ask{Round: 1, Ballot: high, Slots: []replica.AskedSlot{{Slot: r.slot, Known: known}}})
+	}
+	r.kill(r.primary.name, time.Second)
+	r.await("the backup claims the slot", 5*time.Second, func() bool { return backup.core.Role(r.slot) == replica.Primary })
+	if got := backup.core.Claim(r.slot).Epoch; got <= high {
+		t.Errorf("got epoch %d, want one above %d", got, high)
+	}
+}
+
 func TestLateClaimIsNotConfirmed(t *testing.T) {
 	w, late := promised(t)
 	if a := w.answerOf("n3", "n1", late); len(a.Slots) > 0 {

@@ -258,26 +258,28 @@ func TestOnlyANodeThatNeedsDNSWaits(t *testing.T) {
 
 // Three nodes return without state. A member calls the first, which waits for DNS. The other two would be enough to bootstrap a cluster.
 func TestNobodyBootstrapsWithANodeThatIsCalled(t *testing.T) {
-	runFleet(t, func(f *fleet) {
-		all := f.machines(seedNames, 2, 1, 2, 3, 4)
-		f.backups = 2
-		sessions := f.bootstrap(all)
-		f.wipe(all[0])
-		f.await(30*time.Second, all[1:], lacksCopies)
-		f.wipe(all[1:3]...)
-		time.Sleep(15 * time.Second)
-		f.start(all[0])
-		time.Sleep(callTime)
-		f.net.Partition(hosts(2, 3), hosts(4)) // The member must not happen to call these two in time.
-		f.start(all[1:3]...)
-		time.Sleep(callTime)
-		if _, why := all[1].run.Ready(); !strings.Contains(why, "waits for n1") {
-			f.t.Errorf("n2 is in cluster %x, and says %q", all[1].run.Cluster(), why)
-		}
-		f.net.Heal()
-		f.await(dnsTime, all, lacksCopies)
-		f.verify(all, sessions)
-	})
+	for range 6 { // It is left to chance which node campaigns first.
+		runFleet(t, func(f *fleet) {
+			all := f.machines(seedNames, 2, 1, 2, 3, 4)
+			f.backups = 2
+			sessions := f.bootstrap(all)
+			f.wipe(all[0])
+			f.await(30*time.Second, all[1:], lacksCopies)
+			f.wipe(all[1:3]...)
+			time.Sleep(15 * time.Second)
+			f.start(all[0])
+			time.Sleep(callTime)
+			f.net.Partition(hosts(2, 3), hosts(4)) // The member must not happen to call these two in time.
+			f.start(all[1:3]...)
+			time.Sleep(callTime)
+			if _, why := all[1].run.Ready(); !strings.Contains(why, "waits for n1") {
+				f.t.Errorf("n2 is in cluster %x, and says %q", all[1].run.Cluster(), why)
+			}
+			f.net.Heal()
+			f.await(dnsTime, all, lacksCopies)
+			f.verify(all, sessions)
+		})
+	}
 }
 
 // n2 returns at a new address while n1 still lists it at the old one. Meanwhile it meets a new node, with which it would have its quorum.

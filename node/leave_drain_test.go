@@ -234,18 +234,20 @@ func TestLeaveSoonAfterANodeFailure(t *testing.T) {
 
 // A drain does not wait for gossip's next full exchange when its announcement is lost in an outage that is too short for a suspicion.
 func TestDrainOutlastsALostAnnouncement(t *testing.T) {
-	runCluster(t, 4, guarded, func(c *cluster) {
-		c.wait(10 * time.Second)
-		time.Sleep(3 * time.Second)
-		c.net.Isolate("10.0.0.4")
-		time.AfterFunc(250*time.Millisecond, c.net.Heal)
-		began := time.Now()
-		if err := errors.Join(c.nodes[3].node.Drain(context.Background()), <-c.nodes[3].done); err != nil {
-			t.Error(err)
-		}
-		c.nodes[3].node = nil
-		if took := time.Since(began); took > 6*time.Second {
-			t.Errorf("the drain took %v", took)
-		}
-	})
+	for range 4 { // A full exchange may happen to follow the outage.
+		runCluster(t, 4, guarded, func(c *cluster) {
+			c.wait(10 * time.Second)
+			time.Sleep(17 * time.Second) // Nodes that have just joined still fetch each other's lists.
+			c.net.Isolate("10.0.0.4")
+			time.AfterFunc(250*time.Millisecond, c.net.Heal)
+			began := time.Now()
+			if err := errors.Join(c.nodes[3].node.Drain(context.Background()), <-c.nodes[3].done); err != nil {
+				t.Error(err)
+			}
+			c.nodes[3].node = nil
+			if took := time.Since(began); took > 6*time.Second {
+				t.Errorf("the drain took %v", took)
+			}
+		})
+	}
 }

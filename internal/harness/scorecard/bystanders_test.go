@@ -170,23 +170,25 @@ func TestNodeThatWaitsForDisksRefusesAtOnce(t *testing.T) {
 // A minority whose wait for the others is over opens its slots on request, so they are not closed, however long they have lacked a copy.
 func TestMinorityServesTheRequestsThatWakeIt(t *testing.T) {
 	testenv.Slow(t)
-	log := logOnFailure(t)
-	synctest.Test(t, func(t *testing.T) {
-		c := startCluster(t, setup{nodes: 3, backups: 1, slots: drawnSlots}, log)
-		c.isolate(0)
-		defer c.mend()
-		time.Sleep(failover.GiveUpAfterDefault + 5*time.Second)
-		var loads sync.WaitGroup
-		for number := range drawnSlots {
-			loads.Go(func() {
-				key := replica.Key{App: "default", ID: fmt.Sprint("absent-", number)}
-				if _, err := c.nodeAt(0).Load(closedslot.WithSharedTimeout(t.Context()), &replica.Load{Key: key}); !errors.Is(err, replica.ErrNotFound) {
-					t.Errorf("%s: got %v, want ErrNotFound", key.ID, err)
-				}
-			})
-		}
-		loads.Wait()
-	})
+	for range 8 { // Only a request that is retried during the election could fail.
+		log := logOnFailure(t)
+		synctest.Test(t, func(t *testing.T) {
+			c := startCluster(t, setup{nodes: 3, backups: 1, slots: drawnSlots}, log)
+			c.isolate(0)
+			defer c.mend()
+			time.Sleep(failover.GiveUpAfterDefault + 5*time.Second)
+			var loads sync.WaitGroup
+			for number := range drawnSlots {
+				loads.Go(func() {
+					key := replica.Key{App: "default", ID: fmt.Sprint("absent-", number)}
+					if _, err := c.nodeAt(0).Load(closedslot.WithSharedTimeout(t.Context()), &replica.Load{Key: key}); !errors.Is(err, replica.ErrNotFound) {
+						t.Errorf("%s: got %v, want ErrNotFound", key.ID, err)
+					}
+				})
+			}
+			loads.Wait()
+		})
+	}
 }
 
 func playKnownBystanders(t *testing.T, b bystanderCell) {
