@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -146,10 +147,14 @@ func (g *generator) addContestedTransaction() {
 	g.add(g.fill("WATCH <keys>")...)
 	g.node = (watcher + 1) % nodeCount
 	for range g.random.IntN(3) {
+		before := len(g.steps)
 		if g.oneIn(4) {
 			g.addLoose(g.forward()) // WATCH does not notice a program that creates a key and deletes it again
 		} else {
 			g.addDataCommand()
+		}
+		if g.setsPastTime(g.steps[len(g.steps)-1].words) {
+			g.steps = g.steps[:before]
 		}
 	}
 	g.node = watcher
@@ -162,6 +167,22 @@ func (g *generator) addContestedTransaction() {
 		}
 	}
 	g.add("EXEC")
+}
+
+// setsPastTime reports whether some words have a SET with an expiry in the past. For WATCH, Redis 7.0 counts that as a change of a missing
+// key. Redis 8.8 and sessnode do not.
+func (g *generator) setsPastTime(words []string) bool {
+	if !slices.ContainsFunc(words, func(word string) bool { return strings.EqualFold(word, "set") }) {
+		return false
+	}
+	nowByOption := map[string]int64{"exat": g.now.Unix(), "pxat": g.now.UnixMilli()}
+	for i, word := range words[:len(words)-1] {
+		now, isAbsolute := nowByOption[strings.ToLower(word)]
+		if at, err := strconv.ParseInt(words[i+1], 10, 64); isAbsolute && err == nil && at <= now {
+			return true
+		}
+	}
+	return false
 }
 
 func (g *generator) addTransaction() {
