@@ -17,7 +17,9 @@ func TestWholeNetworkFails(t *testing.T) {
 }
 
 func TestEmbeddedNodeIsCutOff(t *testing.T) {
-	playKnown(t, drawnCell{setup: setup{nodes: 3, isEmbedded: true}, trouble: nodeOutage, lasts: 12 * time.Second})
+	for range 3 { // The cut does not always meet a request that is then retried.
+		playKnown(t, drawnCell{setup: setup{nodes: 3, isEmbedded: true}, trouble: nodeOutage, lasts: 12 * time.Second})
+	}
 }
 
 // Only their probes reach the nodes, unless a request is under way at the cut.
