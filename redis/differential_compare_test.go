@@ -21,6 +21,7 @@ var tolerated = map[string]func(p replyPair) bool{
 	"config":       inAnyOrder(2),
 	"unsubscribe":  sameChannels,
 	"punsubscribe": sameChannels,
+	"pubsub":       func(p replyPair) bool { return strings.EqualFold(p.words[1], "channels") && inAnyOrder(1)(p) },
 	// Pages have other sizes, and cursors other values.
 	"scan": sameScan,
 	// Time passes between the two servers' commands, and no key outlives the longest lifetime.

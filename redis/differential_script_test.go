@@ -26,7 +26,8 @@ var luaScripts = []luaScript{
 		func(g *generator) []string { return []string{g.token(), g.time("px", false)} },
 	},
 	{
-		luaIsHolder + `local left = mine and redis.call("PTTL", key) or -1; ` +
+		// Only Redis has times to live beyond the longest lifetime, and Lua would print their sum with an exponent.
+		luaIsHolder + `local left = math.min(mine and redis.call("PTTL", key) or -1, 1e9); ` +
 			`return left >= 0 and redis.call("PEXPIRE", key, ARGV[3] == "0" and left + ARGV[2] or ARGV[2]) or 0`,
 		func(g *generator) []string {
 			if g.oneIn(2) {
