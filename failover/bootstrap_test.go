@@ -46,6 +46,32 @@ func TestBootstrapKeepsTheOldID(t *testing.T) {
 	}
 }
 
+// Five new nodes list only n1 and n2, so that n3, n4 and n5 learn of each other late. Each of them has a majority of the members that it
+// knows with one vote from n1 or n2.
+func TestNodesWithDifferentViewsFoundOneCluster(t *testing.T) {
+	for seed := range uint64(60) {
+		w := newIdleWorld(t, worldConfig{seed: seed, nodes: 5, slots: 4, backups: 1, expect: 2})
+		unlisted := w.names[2:]
+		for _, a := range unlisted {
+			for _, b := range unlisted {
+				w.net.falselyDead[[2]string{a, b}] = w.now + 2*time.Second
+			}
+		}
+		for _, name := range w.names {
+			w.start(name)
+		}
+		w.gossip(time.Millisecond)
+		w.startGossip()
+		w.run(8 * time.Second)
+		want := w.nodes["n1"].core.Cluster()
+		for _, name := range w.names {
+			if got := w.nodes[name].core.Cluster(); got == 0 || got != want {
+				w.fail("%s is in cluster %x, and n1 in %x", name, got, want)
+			}
+		}
+	}
+}
+
 // TestSideThatBootstrapsAgainYields: two of five nodes restart while they are cut off, and bootstrap the remembered cluster
 // again. When they are back, slots stay with the nodes that lived on, and the writes of both sides are there.
 func TestSideThatBootstrapsAgainYields(t *testing.T) {
