@@ -54,17 +54,44 @@ func TestStatusWarnsOfASecondCluster(t *testing.T) {
 		f.net.Partition(hosts(1, 2), hosts(3, 4, 5))
 		second := f.bootstrap(seeds)
 		f.net.Heal()
-		for _, m := range members {
-			f.await(15*time.Second, []*machine{m}, lacksWarning)
-		}
-		if want := "another cluster runs at n1 (10.0.0.1:7946), n2 (10.0.0.2:7946)"; !warns(members[0].run.Node, want) {
-			f.t.Errorf("got the warnings %q, want %q", members[0].run.Status().Warnings, want)
-		}
+		f.await(15*time.Second, members, func(members []*machine) error { // One address may answer a search later than the other.
+			const want = "another cluster runs at n1 (10.0.0.1:7946), n2 (10.0.0.2:7946)"
+			for _, m := range members {
+				if !warns(m.run.Node, want) {
+					return fmt.Errorf("%s has the warnings %q, want %q", m.name, m.run.Status().Warnings, want)
+				}
+			}
+			return nil
+		})
 		f.merge(all, func() time.Duration { return 0 })
 		f.verify(all, first)
 		f.verify(all, second)
 		if slices.ContainsFunc(all, (*machine).warnsOfOtherCluster) {
 			f.t.Error("a node still warns")
+		}
+	})
+}
+
+// The node that was in another cluster calls first, and so no further search corrects what the last one has found at its address.
+func TestWarningOfASecondClusterEndsWhenItsNodeJoins(t *testing.T) {
+	runFleet(t, func(f *fleet) {
+		all := f.machines(addresses(1, 2, 3), 2, 1, 2, 3)
+		members, stranger := all[:2], all[2]
+		f.bootstrap(members)
+		stranger.join, stranger.expect = nil, 0
+		f.net.Partition(hosts(1, 2), hosts(3))
+		f.bootstrap(all[2:])
+		f.net.Heal()
+		f.await(15*time.Second, members, lacksWarning)
+		f.wipe(stranger)
+		stranger.join, stranger.expect = members[0].join, members[0].expect
+		f.start(stranger)
+		f.await(searchesTime, all, lacksOneID)
+		time.Sleep(250 * time.Millisecond)
+		for _, m := range members {
+			if m.warnsOfOtherCluster() {
+				f.t.Errorf("%s still warns: %q", m.name, m.run.Status().Warnings)
+			}
 		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/warning"
+	"github.com/sessnode/sessnode/replica"
 )
 
 // This file keeps track of nodes that run in another cluster, at addresses where this node expects its own members.
@@ -17,10 +18,11 @@ const otherClusterAfter = (refusalsToWarn - 1) * rejoinInterval
 
 // answer is the node that has last answered a search at an address. Times are Instant.Mono.
 type answer struct {
-	name    string
-	cluster uint64
-	since   time.Duration // since is when an unbroken series of answers from that cluster began.
-	last    time.Duration
+	name       string
+	advertised string // advertised is the node's own address, which may differ from the one that was called.
+	cluster    uint64
+	since      time.Duration // since is when an unbroken series of answers from that cluster began.
+	last       time.Duration
 }
 
 // noteAnswer records who has answered at an address that this node lists, or where it remembers that node. Node.mu is held.
@@ -33,7 +35,7 @@ func (n *Node) noteAnswer(addr string, peer meta) {
 	if !isKnown || a.cluster != peer.cluster || now-a.last > n.callGap() {
 		a.since = now
 	}
-	a.name, a.cluster, a.last = peer.name, peer.cluster, now
+	a.name, a.advertised, a.cluster, a.last = peer.name, peer.addr, peer.cluster, now
 	n.members.answers[addr] = a
 }
 
@@ -44,7 +46,9 @@ func (n *Node) otherClusterWarnings() []warning.Warning {
 	for _, addr := range slices.Sorted(maps.Keys(n.members.answers)) {
 		a := n.members.answers[addr]
 		isOther := own != 0 && a.cluster != 0 && a.cluster != own
-		if isOther && a.last-a.since >= otherClusterAfter && now-a.last <= n.callGap() {
+		hasLasted := a.last-a.since >= otherClusterAfter
+		isCurrent := now-a.last <= n.callGap() && !n.hasMemberAt(a.advertised) // No search calls a member, so its last answer stays.
+		if isOther && hasLasted && isCurrent {
 			places = append(places, a.name+" ("+addr+")")
 		}
 	}
@@ -52,6 +56,11 @@ func (n *Node) otherClusterWarnings() []warning.Warning {
 		return nil
 	}
 	return []warning.Warning{warning.OtherCluster.With(strings.Join(places, ", "))}
+}
+
+// hasMemberAt reports whether a live member of this cluster advertises an address. Node.mu is held.
+func (n *Node) hasMemberAt(addr string) bool {
+	return !n.members.strayed[addr] && slices.ContainsFunc(n.members.alive, func(m replica.Member) bool { return m.Addr == addr })
 }
 
 // noteRefusal handles a peer whose announcement or Hello this node has refused. Node.mu is held.
