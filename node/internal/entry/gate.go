@@ -232,13 +232,18 @@ func (g *Gate) isWaiting(self Self, w Wait) bool {
 // ShouldMerge reports whether a running node must take the id of another running cluster. Two clusters with one join list were bootstrapped
 // while they could not reach each other, or an operator has given them that list to merge them. The smaller one yields, or else the one with
 // the higher id, but only once all its members have the list. fellows are the node's other live members, and others those of the other cluster.
+//
+// Say that A and B are the smaller cluster, and A restarts as the first with the new list. A can have their id a moment before it lists B as a
+// member. If it yielded then, B would stay behind with all their sessions. So a node first waits for the members that it remembers.
 func (g *Gate) ShouldMerge(self Self, fellows, others []Peer) bool {
 	theirs, size := others[0].Cluster, len(fellows)+1
 	areTwo := self.Cluster != 0 && theirs != 0 && self.Cluster != theirs
 	yields := size < len(others) || size == len(others) && self.Cluster > theirs
 	isInvited := slices.ContainsFunc(others, func(p Peer) bool { return p.Fits && g.sharesList(p) })
 	leavesSomeBehind := slices.ContainsFunc(fellows, func(p Peer) bool { return p.Join != g.cfg.Join })
-	return areTwo && yields && isInvited && !leavesSomeBehind
+	missesMembers := countRemembered(fellows)+countRemembered(others) < self.Remembered // Some may have merged already.
+	awaitsMembers := missesMembers && self.Age < mergeWait
+	return areTwo && yields && isInvited && !leavesSomeBehind && !awaitsMembers
 }
 
 // put adds an entry to a table of a Gate.

@@ -285,3 +285,24 @@ func TestShouldMerge(t *testing.T) {
 		}
 	}
 }
+
+// The node has restarted, has its cluster's id again, and remembers the member n2.
+func TestRestartedNodeLeavesNoMemberBehind(t *testing.T) {
+	larger := []entry.Peer{n1(sharing), {Boot: 4, Cluster: other}, {Boot: 5, Cluster: other}}
+	n2 := n1(asN2, remembered, sharing)
+	for name, test := range map[string]struct {
+		age             time.Duration
+		fellows, others []entry.Peer
+		want            bool
+	}{
+		"n2 is no member yet":   {time.Second, nil, larger, false},
+		"n2 is a member":        {time.Second, []entry.Peer{n2}, larger, true},
+		"n2 has merged already": {time.Second, nil, append(larger, n2), true},
+		"n2 does not answer":    {10 * time.Second, nil, larger, true},
+	} {
+		self := entry.Self{Cluster: own, Age: test.age, Remembered: 1}
+		if got := newGate(leadsToN1, otherList).ShouldMerge(self, test.fellows, test.others); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}
