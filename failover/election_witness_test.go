@@ -198,3 +198,37 @@ func TestEvictedBackupKeepsItsCopyThroughATransfer(t *testing.T) {
 		}
 	}
 }
+
+// The primary A reaches only D, which lets it evict its backup B. B hears only C, which promises it the slot. While B waits for D's answer,
+// A reaches C again.
+func TestPromiserLearnsThatItsCandidateWasEvicted(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 4, slots: 1, backups: 1})
+	a, b, c, d := r.primary, r.backups[0], r.others[0], r.others[1]
+	hasPromised, isMended := false, false
+	var earlyRound uint64 // earlyRound is B's last election that began before the eviction.
+	r.fate = func(from, to *simNode, m replica.Message) fate {
+		links := func(x, y *simNode) bool { return from == x && to == y || from == y && to == x }
+		ask, isAsk := m.(*replica.Ask)
+		_, isClaims := m.(*replica.Claims)
+		_, isAnswer := m.(*replica.Answer)
+		switch {
+		case links(a, b), links(a, c) && !isMended:
+			return drop
+		case from == b && isAsk && (!r.hasEvicted() || ask.Round == earlyRound):
+			earlyRound = ask.Round
+			return drop
+		case from == d && to != a && (isClaims || isAnswer):
+			return drop
+		}
+		hasPromised = hasPromised || from == c && to == b && r.isPromise(m)
+		return pass
+	}
+	r.await("C promises the slot to B", 2*time.Second, func() bool { return hasPromised })
+	r.run(100 * time.Millisecond)
+	isMended = true
+	isPromoted := func() bool { return b.core.Claim(r.slot).Primary == b.self.Boot }
+	r.await("B hears of its eviction", time.Second, func() bool { return isPromoted() || b.core.Role(r.slot) != replica.Backup })
+	if isPromoted() {
+		t.Errorf("the evicted backup has promoted itself:\n%s", r.describe(r.slot))
+	}
+}

@@ -107,7 +107,8 @@ func (c *Core) receiveHeartbeat(now replica.Instant, machineWall int64, from rep
 	if p == nil || c.cluster == 0 || c.lifecycle.leaving {
 		return
 	}
-	grant := !c.promisedAgainst(now, from) && (c.guard.roster.version == 0 || c.guard.mayGetCopy(from))
+	isBeingReplaced := c.promisedAgainst(now, from)
+	grant := !isBeingReplaced && (c.guard.roster.version == 0 || c.guard.mayGetCopy(from))
 	if grant {
 		p.lease.grantedAt = now.Mono
 	}
@@ -122,6 +123,11 @@ func (c *Core) receiveHeartbeat(now replica.Instant, machineWall int64, from rep
 	if p.alive && p.watchMode == asked && now.Mono-p.heartbeats.sentAt >= c.cfg.heartbeatEvery()/2 {
 		c.sendFirst(now, from, c.newHeartbeat(now), fx)
 		c.planRepeats(now)
+	}
+	// A primary that returns during an election may have evicted the candidate meanwhile. The usual comparison would outlast that election.
+	mayOutrankCandidate := isBeingReplaced && m.Digest != c.claims.digest
+	if mayOutrankCandidate && now.Mono-p.claims.wantedAt > compareAfter {
+		c.wantClaims(now, from, fx)
 	}
 	c.compareClaims(now, from, m.Digest, fx)
 }
