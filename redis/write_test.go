@@ -43,6 +43,44 @@ HINCRBY s n 1 → 7
 `)
 }
 
+// lateStore delays a commit on its way to the primary. Meanwhile another node refuses it, which leaves its outcome in doubt.
+type lateStore struct {
+	*clienttest.Store
+	meanwhile chan func() // meanwhile has what happens while the next commit is delayed.
+}
+
+func (s *lateStore) Commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
+	select {
+	case interfere := <-s.meanwhile:
+		interfere()
+		return replica.Result{}, fmt.Errorf("%w; %w", replica.ErrOutcomeUnknown, &replica.OneSidedError{Refusal: replica.ErrChanged})
+	default:
+		return s.Store.Commit(ctx, c)
+	}
+}
+
+// A write whose first attempt can still arrive must not reply that it has changed nothing.
+func TestWriteInDoubtDeniesNoEffect(t *testing.T) {
+	for _, tt := range []struct{ name, before, write, meanwhile string }{
+		{"lock", "PING", "SET ci_session:a:lock mine NX EX 300", "SET ci_session:a:lock theirs NX EX 300"},
+		{"new key", "PING", "SETNX k mine", "SET k theirs"},
+		{"field", "HSET k a 1", "HSETNX k f mine", "HSET k f theirs"},
+		{"member", "SADD k a b", "SREM k a", "SREM k a"},
+		{"wrong type", "SET k 1", "INCR k", "SET k text"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			store := &lateStore{clienttest.NewStore(), make(chan func(), 1)}
+			writer := dial(t, serveTest(t, Config{Store: store}))
+			other := dial(t, serveTest(t, Config{Store: store.Store}))
+			other.do(strings.Fields(tt.before)...)
+			store.meanwhile <- func() { other.do(strings.Fields(tt.meanwhile)...) }
+			if got := writer.do(strings.Fields(tt.write)...); !strings.Contains(got, "ERR outcome unknown") {
+				t.Errorf("%s gives %q, want an unknown outcome", tt.write, got)
+			}
+		})
+	}
+}
+
 // distantStore takes a millisecond for everything.
 type distantStore struct{ *clienttest.Store }
 
