@@ -32,22 +32,22 @@ func (u *unconfirmed) add(item *logEntry) {
 
 // continuesFromBackup reports whether the highest claim continues the log of the backup that this node had as primary.
 func (s *Slot) continuesFromBackup() bool {
-	held, terms := &s.heldUnder, s.claim.Lineage
-	if len(held.Backups) != 1 || len(held.Lineage) == 0 || len(held.Emptied) != len(s.claim.Emptied) {
-		return false
-	}
-	i := slices.Index(terms, held.Lineage[len(held.Lineage)-1])
-	return i >= 0 && i+1 < len(terms) && terms[i+1].Primary == held.Backups[0] && terms[i+1].Epoch > held.Epoch
+	held := &s.heldUnder
+	next, ok := s.successor()
+	return ok && len(held.Backups) == 1 && next.Primary == held.Backups[0] && next.Epoch > held.Epoch
 }
 
 // offeredParts returns the session of a warm record in the form to offer to the primary, or nothing.
-func (s *Slot) offeredParts(now Instant, r *record) []Part {
+func (s *Slot) offeredParts(now Instant, r *record, abandonedFrom uint64) []Part {
+	newest := s.versionForMerge(now, r)
 	before, changed := s.unconfirmed.before[r.Key()]
 	switch {
+	case newest.Stamp.Clock >= abandonedFrom:
+		return nil
 	case !changed,
 		!s.continuesFromBackup(),
 		before != nil && before.IsCold(): // Only a logout is committed to a cold session.
-		return []Part{{Session: s.versionForMerge(now, r)}}
+		return []Part{{Session: newest}}
 	case before == nil:
 		return nil
 	}
@@ -55,7 +55,8 @@ func (s *Slot) offeredParts(now Instant, r *record) []Part {
 }
 
 // offeredRequests returns the remembered requests in the form to offer to the primary.
-func (s *Slot) offeredRequests(requests []RememberedRequest) []RememberedRequest {
+func (s *Slot) offeredRequests(requests []RememberedRequest, abandonedFrom uint64) []RememberedRequest {
+	requests = slices.DeleteFunc(requests, func(q RememberedRequest) bool { return q.Stamp.Clock >= abandonedFrom })
 	for i := range requests {
 		requests[i].Unconfirmed = s.unconfirmed.requests[requests[i].Request]
 	}

@@ -1,0 +1,147 @@
+package failover_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Two conditional commits race. The first reaches a primary and one backup, which are both cut off. The second wins on the other backup,
+// and then all replicas of the slot crash. The reopened slot merges the copies that were cut off, and must not revive the first commit.
+func TestGuardMergesNoAbandonedCommit(t *testing.T) {
+	write := func(name, value string) func(*replica.Commit, replica.Stamp) {
+		return func(m *replica.Commit, read replica.Stamp) {
+			m.If, m.Changes = read, []replica.Change{{Name: name, Value: []byte(value)}}
+		}
+	}
+	redeem := func(m *replica.Commit, read replica.Stamp) { m.Destroy, m.DestroyIf = true, read }
+	for name, tt := range map[string]struct {
+		loser, winner func(*replica.Commit, replica.Stamp)
+		retry         replica.Status
+		left          string // left is the session's attributes in the end.
+	}{
+		"the same attribute":     {write("n", "lost"), write("n", "won"), replica.StatusChanged, "n=won "},
+		"another attribute":      {write("m", "lost"), write("n", "won"), replica.StatusChanged, "n=won "},
+		"a redemption loses":     {redeem, write("n", "won"), replica.StatusChanged, "n=won "},
+		"two redemptions":        {redeem, redeem, replica.StatusDestroyed, ""},
+		"a redemption that wins": {write("n", "lost"), redeem, replica.StatusDestroyed, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testenv.EachSeed(t, 2, func(t *testing.T, seed uint64) {
+				w := formed(t, worldConfig{
+					seed: seed, nodes: 5, expect: 5, slots: 8, backups: 2, stores: true, guard: true,
+					settle: 400 * time.Millisecond, multipleDeaths: true,
+				})
+				all := w.side(1, w.names...)
+				stamp := all.do(&replica.Request{Commit: all.commit("x", true)}).Stamp
+				w.run(3 * time.Second)
+				conditional := func(number uint64, fill func(*replica.Commit, replica.Stamp)) *replica.Request {
+					m := (&client{w: w, number: number}).commit("x", false)
+					m.NotAfter, m.Durability = w.wall()+25000, replica.DurableDisk
+					fill(m, stamp)
+					return &replica.Request{Commit: m}
+				}
+				loser := conditional(2, tt.loser)
+				heir := w.abandon("x", loser)
+				w.wantAnswer("the winner", w.askAndWait("x", conditional(3, tt.winner)), replica.StatusOK, "")
+				w.restartTogether(w.namesOfReplicas(heir, replica.SlotOf("x", w.cfg.slots))...)
+				w.run(time.Second)
+				w.heal()
+				w.run(4 * time.Second)
+
+				w.wantAnswer("the loser's retry", w.askAndWait("x", loser), tt.retry, "")
+				left := ""
+				if s := w.askAndWait("x", read("x")).Session; s != nil {
+					for _, name := range []string{"m", "n"} {
+						if value, ok := s.Get(name); ok {
+							left += name + "=" + string(value) + " "
+						}
+					}
+				}
+				if left != tt.left {
+					t.Errorf("the session has %q, want %q", left, tt.left)
+				}
+			})
+		})
+	}
+}
+
+// A slot is reopened from an evicted backup's copy, because the operator has forgotten its replicas. They return all the same, in half of the
+// runs after a second reopening. Their last commit was acknowledged, so the merge must restore it.
+func TestGuardMergesWhatAReopeningHasLacked(t *testing.T) {
+	testenv.EachSeed(t, 4, func(t *testing.T, seed uint64) {
+		w, ids := guarded(t, worldConfig{seed: seed, nodes: 5, stores: true, multipleDeaths: true})
+		id := ids[0]
+		primary := w.primaryOf(id)
+		evicted := w.namesOfReplicas(primary, 0)[1]
+		w.cutOff(evicted)
+		w.run(3 * time.Second)
+		w.side(2, primary).set(id, "n", "new")
+
+		replicas := w.namesOfReplicas(primary, 0)
+		w.heal()
+		w.partition(replicas, cutDrop)
+		rest := slices.DeleteFunc(slices.Clone(w.names), func(name string) bool { return slices.Contains(replicas, name) })
+		reopen := func() {
+			w.run(3 * time.Second)
+			for _, name := range rest {
+				for _, gone := range replicas {
+					w.nodes[name].core.Forget(gone)
+				}
+			}
+			w.run(3 * time.Second)
+			w.wantAnswer("from the older copy", w.try(read(id), rest...), replica.StatusOK, "")
+		}
+		reopen()
+		if seed%2 == 1 {
+			w.restartTogether(w.namesOfReplicas(rest[0], 0)...)
+			reopen()
+		}
+
+		w.heal()
+		w.run(10 * time.Second)
+		res := w.askAndWait(id, read(id))
+		w.wantAnswer("after the merge", res, replica.StatusOK, "")
+		if got, _ := res.Session.Get("n"); string(got) != "new" {
+			t.Errorf("the session has %q, want the acknowledged value", got)
+		}
+	})
+}
+
+// abandon cuts off a session's primary and its first backup, and sends them a commit. It returns the other backup once that has taken over.
+func (w *world) abandon(id string, m *replica.Request) (heir string) {
+	slot := replica.SlotOf(id, w.cfg.slots)
+	replicas := w.namesOfReplicas(w.primaryOf(id), slot)
+	heir = replicas[2]
+	w.cutAround(replicas[:2], cutDrop)
+	w.request(replicas[0], m, func(replica.Result) {})
+	for deadline := w.now + 5*time.Second; w.nodes[heir].core.Role(slot) != replica.Primary; w.run(time.Millisecond) {
+		if w.now > deadline {
+			w.fail("%s has not taken over", heir)
+		}
+	}
+	return heir
+}
+
+// askAndWait sends a request as a client does, and returns as soon as it is answered.
+func (w *world) askAndWait(id string, m *replica.Request) replica.Result {
+	var answers []replica.Result
+	(&client{w: w, number: 9}).ask(id, m, func(r replica.Result) { answers = append(answers, r) })
+	for deadline := w.now + 10*time.Second; len(answers) == 0; w.run(100 * time.Microsecond) {
+		if w.now > deadline {
+			w.fail("a request for %s has no answer", id)
+		}
+	}
+	return answers[0]
+}
+
+// namesOfReplicas returns the primary and the backups of a slot, as the named node knows them.
+func (w *world) namesOfReplicas(at string, slot uint32) (names []string) {
+	for _, b := range w.nodes[at].core.Claim(slot).Replicas() {
+		names = append(names, w.boots[b].name)
+	}
+	return names
+}
