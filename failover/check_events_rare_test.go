@@ -13,6 +13,10 @@ import (
 
 // loneShopper returns the only session of a shop with one group. The group has handled its creation, and the disks have saved that.
 func loneShopper(t *testing.T, cfg worldConfig) *shopper {
+	return loneShopperIdleFor(t, cfg, time.Hour)
+}
+
+func loneShopperIdleFor(t *testing.T, cfg worldConfig, idle time.Duration) *shopper {
 	cfg.seed, cfg.expect, cfg.multipleDeaths = 1, cfg.nodes, true
 	w := formed(t, cfg)
 	s := &shop{w: w, byID: map[string]*shopper{}, stopped: true}
@@ -20,7 +24,7 @@ func loneShopper(t *testing.T, cfg worldConfig) *shopper {
 	s.watch(cfg.detectsSplits)
 	const id = "session-1"
 	p := &shopper{
-		client: client{w: w, number: 5000}, shop: s, firstID: id, id: id, slot: replica.SlotOf(id, cfg.slots), beganAt: w.now, idle: time.Hour,
+		client: client{w: w, number: 5000}, shop: s, firstID: id, id: id, slot: replica.SlotOf(id, cfg.slots), beganAt: w.now, idle: idle,
 	}
 	s.all, s.byID[id] = []*shopper{p}, p
 	p.write(1, false)

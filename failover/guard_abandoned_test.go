@@ -69,6 +69,22 @@ func TestGuardMergesNoAbandonedCommit(t *testing.T) {
 	}
 }
 
+// A session expires on a primary and a backup that are cut off. The other backup has taken over, and crashes before it gets that far. The
+// merge must not bring the expiry without its event.
+func TestGuardMergesNoExpiryWithoutItsEvent(t *testing.T) {
+	cfg := worldConfig{nodes: 5, slots: 1, backups: 2, stores: true, guard: true, settle: 400 * time.Millisecond}
+	p := loneShopperIdleFor(t, cfg, 3100*time.Millisecond) // It expires just after the cut.
+	w := p.w
+	heir := w.abandon(p.id, read("other"))
+	hasSavedClaim := func() bool { return w.storeOf(heir).copies[0].Claim.Primary == w.nodes[heir].core.Self() }
+	w.runUntil(2*time.Second, hasSavedClaim)
+	w.restartTogether(w.namesOfReplicas(heir, 0)...)
+	w.run(3 * time.Second)
+	w.heal()
+	w.run(20 * time.Second)
+	p.shop.groups[0].verify()
+}
+
 // A slot is reopened from an evicted backup's copy, because the operator has forgotten its replicas. They return all the same, in half of the
 // runs after a second reopening. Their last commit was acknowledged, so the merge must restore it.
 func TestGuardMergesWhatAReopeningHasLacked(t *testing.T) {

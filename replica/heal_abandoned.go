@@ -1,9 +1,6 @@
 package replica
 
-import (
-	"math"
-	"slices"
-)
+import "slices"
 
 // Under guard, a live replica that takes over has every acknowledged commit. The commits that it lacks are abandoned: their clients retry,
 // and a rival commit may win. A stale replica therefore offers nothing at all; see isSuperseded. But if all replicas crash later, the slot
@@ -26,26 +23,27 @@ func (s *Slot) successor() (next Turn, ok bool) {
 	return terms[i+1], true
 }
 
-// noneAbandoned is above the clock of every commit.
-const noneAbandoned uint64 = math.MaxUint64
-
-// abandonedFrom returns the clock of the first abandoned commit that this stale replica remembers. The offer leaves out the versions and
-// requests from that clock on. The successor had the acknowledged versions of those sessions.
+// abandonedAfter returns the clock of the last write that the promoted backup had. ok is false if the merge needs the whole copy.
 //
 // A claim records only the last reopening. So a successor from outside this copy's claim may itself have reopened the slot, from an older
-// copy. Then nothing counts as abandoned, because the merge must restore the acknowledged commits that it lacked.
-func (s *Slot) abandonedFrom() uint64 {
-	first := noneAbandoned
+// copy, and the merge must restore what that lacked. A copy from disk is merged whole too, because the successor's disk may be damaged. It
+// has no requests that could answer a retry.
+func (s *Slot) abandonedAfter() (clock uint64, ok bool) {
 	next, ok := s.successor()
 	wasPromoted := ok && s.heldUnder.Holds(next.Primary)
 	isReopenedSince := next.Epoch < s.claim.WholeSince
-	if !wasPromoted || !isReopenedSince {
-		return first
-	}
-	for p := range s.requests.byID.All() {
-		if clock := s.requests.at(p).Stamp.Clock; clock > next.Clock {
-			first = min(first, clock)
-		}
-	}
-	return first
+	return next.Clock, wasPromoted && isReopenedSince && s.restored == nil
+}
+
+// isAbandonedRequest reports whether the offer must leave out a request.
+func (s *Slot) isAbandonedRequest(q RememberedRequest) bool {
+	clock, ok := s.abandonedAfter()
+	return ok && q.Stamp.Clock > clock
+}
+
+// isAbandonedVersion reports whether the offer must leave out a version. An expiry has no timestamp of its own, but its events have. So all
+// expiries are left out, or one could be merged without its events. If the primary lacks one, it expires that session itself.
+func (s *Slot) isAbandonedVersion(v *Session) bool {
+	clock, ok := s.abandonedAfter()
+	return ok && (v.Stamp.Clock > clock || v.Ending == Expired)
 }

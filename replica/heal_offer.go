@@ -128,7 +128,7 @@ func (s *Slot) OfferNext(now Instant, to Boot, id uint64, fx *Effects) (sizeByte
 		o.listNext = !s.isCoveredBy(to) && s.Known()+s.requests.byID.Len() > 0
 	} else {
 		if o.listNext {
-			o.listNext, o.keysLeft, o.requestsLeft = false, s.table.Keys(), s.offeredRequests(s.requests.all(), s.abandonedFrom())
+			o.listNext, o.keysLeft, o.requestsLeft = false, s.table.Keys(), s.offeredRequests(s.requests.all())
 		}
 		sizeBytes = s.fillOffer(now, m, o, fx)
 	}
@@ -143,7 +143,6 @@ func (s *Slot) OfferNext(now Instant, to Boot, id uint64, fx *Effects) (sizeByte
 // fillOffer fills a chunk with the sessions that the primary wants, then with request ids and, when all of these are
 // sent, with the next part of the list.
 func (s *Slot) fillOffer(now Instant, m *Offer, o *offering, fx *Effects) (sizeBytes int) {
-	abandonedFrom := s.abandonedFrom()
 	for len(o.wanted) > 0 && sizeBytes < s.cfg.Limits.ChunkBytes {
 		if r := s.table.Peek(o.wanted[0]); r != nil { // else forgotten since it was listed
 			isWarm := s.warmUp(now, r, fx)
@@ -151,7 +150,7 @@ func (s *Slot) fillOffer(now Instant, m *Offer, o *offering, fx *Effects) (sizeB
 				s.warmNext(now, o.wanted, fx)
 				return sizeBytes
 			}
-			for _, p := range s.offeredParts(now, r, abandonedFrom) {
+			for _, p := range s.offeredParts(now, r) {
 				sizeBytes += partSize(&p)
 				m.Parts = append(m.Parts, p)
 			}
@@ -220,9 +219,8 @@ func (s *Slot) FetchAt(now Instant, from Boot, m *Fetch, fx *Effects) {
 			s.pendingFetches = append(s.pendingFetches[:min(len(s.pendingFetches), pendingFetchesMax)], pendingFetch{from, m.Key})
 			return
 		}
-		abandonedFrom := s.abandonedFrom()
-		reply.Parts = s.offeredParts(now, r, abandonedFrom)
-		reply.Requests = s.offeredRequests(s.requests.of(m.Key), abandonedFrom)
+		reply.Parts = s.offeredParts(now, r)
+		reply.Requests = s.offeredRequests(s.requests.of(m.Key))
 	}
 	fx.send(from, reply)
 	if !s.Offers() && s.claim.Primary == from {

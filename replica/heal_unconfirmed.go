@@ -38,11 +38,11 @@ func (s *Slot) continuesFromBackup() bool {
 }
 
 // offeredParts returns the session of a warm record in the form to offer to the primary, or nothing.
-func (s *Slot) offeredParts(now Instant, r *record, abandonedFrom uint64) []Part {
+func (s *Slot) offeredParts(now Instant, r *record) []Part {
 	newest := s.versionForMerge(now, r)
 	before, changed := s.unconfirmed.before[r.Key()]
 	switch {
-	case newest.Stamp.Clock >= abandonedFrom:
+	case s.isAbandonedVersion(newest):
 		return nil
 	case !changed,
 		!s.continuesFromBackup(),
@@ -55,8 +55,8 @@ func (s *Slot) offeredParts(now Instant, r *record, abandonedFrom uint64) []Part
 }
 
 // offeredRequests returns the remembered requests in the form to offer to the primary.
-func (s *Slot) offeredRequests(requests []RememberedRequest, abandonedFrom uint64) []RememberedRequest {
-	requests = slices.DeleteFunc(requests, func(q RememberedRequest) bool { return q.Stamp.Clock >= abandonedFrom })
+func (s *Slot) offeredRequests(requests []RememberedRequest) []RememberedRequest {
+	requests = slices.DeleteFunc(requests, s.isAbandonedRequest)
 	for i := range requests {
 		requests[i].Unconfirmed = s.unconfirmed.requests[requests[i].Request]
 	}
