@@ -18,9 +18,14 @@ func (c *Core) takeConfirmation(now replica.Instant, s *slot, from replica.Boot,
 	c.dropSpareCopy(now, s)
 }
 
-// dropSpareCopy drops a stale copy that the primary has merged, unless the slot may still need it.
+// dropSpareCopy drops a stale copy that the primary has merged, unless the slot may still need it. The copy also stays until its next
+// save: this node has counted as a copy of the last commits, and the disks of the other replicas may be failing.
 func (c *Core) dropSpareCopy(now replica.Instant, s *slot) {
-	if s.data.IsMerged() && (c.hasAllCopies(now, s) || c.memory.Short()) {
+	if !s.data.IsMerged() {
+		return
+	}
+	awaitsSave := s.data.Unsaved() && !c.shared.Store.Late
+	if c.hasAllCopies(now, s) && !awaitsSave || c.memory.Short() {
 		s.data.Drop()
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -232,4 +233,29 @@ func TestLearnerReportsAWholeSnapshotToABackupThatTakesOver(t *testing.T) {
 	if got := r.value(evicted); got != "new" {
 		t.Errorf("got %q, want the value that the learner has", got)
 	}
+}
+
+// A node is drained while the disks of the others hang. It holds the only working disk of the commits that it has acknowledged last, so it
+// must save them before it drops its copies.
+func TestDrainedNodeSavesItsCopyBeforeItDropsIt(t *testing.T) {
+	testenv.EachSeed(t, 4, func(t *testing.T, seed uint64) {
+		w := formed(t, worldConfig{
+			seed: seed, nodes: 3, expect: 3, slots: 8, backups: 1, stores: true, multipleDeaths: true,
+			settle: 400 * time.Millisecond, clientPause: 80 * time.Millisecond,
+		})
+		g := w.openRegistry(8)
+		w.run(2 * time.Second) // The disks save the members and the claims.
+		w.hangDisk("n1")
+		w.hangDisk("n2")
+		w.run(3*time.Second + w.upTo(time.Second))
+		w.drain("n3")
+		w.drained("n3", 10*time.Second)
+		w.run(2 * time.Second)
+		w.blackout()
+		w.restartAll(w.names)
+		w.settled(time.Minute)
+		w.run(2 * time.Second)
+		w.noteMerged()
+		g.close()
+	})
 }
